@@ -21,12 +21,20 @@ static int stray_left(const struct resource *agent, struct err *err)
 		       "%.100s may run already, and does not stop", agent->name);
 }
 
-/* Before its turn the agent gets no stop from a halt. So a file tells that halt if this call is cut short.
- * Without room for the file the stray is stopped all the same, and forgotten if that is cut short. */
-static void sighting_note(const struct keeper *keeper, const struct resource *agent, int is_early)
+/* Before its turn the agent gets no stop from a halt. So a file tells that halt if this call is cut short. */
+static int sighting_note(const struct keeper *keeper, const struct resource *agent, struct err *err)
 {
-	if (is_early)
-		keeper_file_put(keeper->package->name, STRAY_AGENT, agent->name);
+	if (keeper_file_put(keeper->package->name, STRAY_AGENT, agent->name) == 0)
+		return 0;
+	return err_set(err, NOT_UNDONE, "stop it, and make room in /run",
+		       "%.100s runs already, and that cannot be noted", agent->name);
+}
+
+static void sighting_forget(const struct keeper *keeper)
+{
+	char path[PATH_MAX];
+
+	unlink(keeper_path(path, keeper->package->name, STRAY_AGENT));
 }
 
 /* S1: a monitor that fails has not said "stopped". But early on it may just miss what is still to be mounted.
@@ -40,7 +48,8 @@ static int stop(const struct keeper *keeper, const struct resource *agent, int i
 
 	/* After the agent's stop, systemd would bring it back. */
 	if (rc == RC_BUSY) {
-		sighting_note(keeper, agent, is_early);
+		if (is_early && sighting_note(keeper, agent, err))
+			return err->rc;
 		if (unit_stray_stop(use.unit, err))
 			return stray_left(agent, err);
 	} else if (rc) {
@@ -58,7 +67,8 @@ static int stop(const struct keeper *keeper, const struct resource *agent, int i
 	if (use.unit && permit_is_given(use.unit) && unit_is_seen_active(use.unit))
 		return err_set(err, RC_UNSUPPORTED, "give the agent a configuration of its own",
 			       "a package runs this server as the unit %.100s", use.unit);
-	sighting_note(keeper, agent, is_early);
+	if (is_early && sighting_note(keeper, agent, err))
+		return err->rc;
 	keeper_say("agent %s: it %s, and is stopped first", agent->name,
 		   sight == AGENT_RUNS ? "runs already" : "fails its monitor");
 	return agent_driver.stop(keeper, agent, err) ? stray_left(agent, err) : 0;
@@ -95,6 +105,7 @@ static int mounts_hide_files(const struct package *package)
 static int stop_early(const struct keeper *keeper, const struct resource *agent, struct err *err)
 {
 	enum { CLEAR, UNKNOWN, LEFT };
+	const int was_unmarked = keeper_lacks(keeper->package->name, STRAY_AGENT);
 	int status = SIGKILL;
 	pid_t pid;
 
@@ -107,8 +118,12 @@ static int stop_early(const struct keeper *keeper, const struct resource *agent,
 		keeper_say("agent %s: %s", agent->name, err->text);
 		_exit(err->rc == NOT_UNDONE ? LEFT : UNKNOWN);
 	}
-	if (pid > 0 && waitpid(pid, &status, 0) == pid && status == 0)
+	if (pid > 0 && waitpid(pid, &status, 0) == pid && status == 0) {
+		/* The mark of an earlier call may be for a later agent. */
+		if (was_unmarked)
+			sighting_forget(keeper);
 		return 0;
+	}
 	if (WEXITSTATUS(status) == LEFT || !keeper_lacks(keeper->package->name, STRAY_AGENT))
 		return stray_left(agent, err);
 	return err_set(err, RC_STATE, SEE_LOG, "cannot tell whether %.100s runs already",
@@ -119,8 +134,6 @@ static int stop_early(const struct keeper *keeper, const struct resource *agent,
  * Other agents than servers may act beyond this node, and must wait for their proof. */
 int strays_stop_early(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
-	char path[PATH_MAX];
-
 	for (; from < resources_end(keeper); from++) {
 		int rc = from->kind == RESOURCE_AGENT
 				 ? unit_stray_probe(resource_use(from).unit, err)
@@ -132,6 +145,6 @@ int strays_stop_early(const struct keeper *keeper, const struct resource *from, 
 		if (rc)
 			return rc;
 	}
-	unlink(keeper_path(path, keeper->package->name, STRAY_AGENT));
+	sighting_forget(keeper);
 	return 0;
 }

@@ -491,3 +491,21 @@ odd_monitor() {
 	await '@(running|halted)*'
 	[[ $(ask read) == running* ]]
 }
+
+@test "S1: a stray that cannot be noted gives leftovers at once" {
+	script mysql "mkdir /run/holdfast/packages/$P/stray.agent" '[ $1 = monitor ] || exec sleep 1096'
+	mkdir -p "$T/data/local"
+	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" 'agent_name x' "agent_type ocf:$T/mysql"
+	await 'halted start halt ended*may run already*'
+	logged 'cannot be noted'
+}
+
+@test "a stray that has stopped gives no leftovers, though a halt cuts the next look short" {
+	script mysql 'case $1 in stop) rm data/pid ;; *) [ -e data/pid ] || exit 7 ;; esac'
+	script nginx 'exec sleep 1096'
+	mkdir -p "$T/data/local"
+	touch "$T/data/pid"
+	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" 'agent_name x' "agent_type ocf:$T/mysql" 'agent_name y' "agent_type ocf:$T/nginx"
+	eventually pid_of 'sleep 1096'
+	halt
+}
