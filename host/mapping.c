@@ -6,6 +6,7 @@
 
 #include <fcntl.h>
 #include <linux/dm-ioctl.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -30,22 +31,35 @@ int mapping_is_suspended(const char *number)
 	return flag[0] == '1';
 }
 
+/* Returns the flags of the answer, or -1. */
+static int64_t command_give(unsigned long command, const char *name)
+{
+	struct dm_ioctl request = { .version = { DM_VERSION_MAJOR, 0, 0 },
+				    .data_size = sizeof request };
+	const int fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
+	int failed;
+
+	if (fd < 0)
+		return -1;
+	snprintf(request.name, sizeof request.name, "%s", name);
+	failed = ioctl(fd, command, &request);
+	close(fd);
+	return failed ? -1 : (int64_t)request.flags;
+}
+
 /* Without DM_SUSPEND_FLAG, DM_DEV_SUSPEND resumes. */
 int mapping_resume(const char *number)
 {
-	struct dm_ioctl request = { .version = { DM_VERSION_MAJOR, 0, 0 },
-				    .data_size = sizeof request },
-			status;
-	const int fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
-	int is_resumed;
+	char name[DM_NAME_LEN];
+	int64_t flags;
 
-	if (fd < 0)
-		return 0;
-	attribute_read(number, "name", request.name, sizeof request.name);
-	status = request;
-	is_resumed = ioctl(fd, DM_DEV_STATUS, &status) == 0 &&
-		     !(status.flags & DM_INACTIVE_PRESENT_FLAG) &&
-		     ioctl(fd, DM_DEV_SUSPEND, &request) == 0;
-	close(fd);
-	return is_resumed;
+	attribute_read(number, "name", name, sizeof name);
+	flags = command_give(DM_DEV_STATUS, name);
+	return flags >= 0 && !(flags & DM_INACTIVE_PRESENT_FLAG) &&
+	       command_give(DM_DEV_SUSPEND, name) >= 0;
+}
+
+int mapping_remove(const char *name)
+{
+	return command_give(DM_DEV_REMOVE, name) >= 0;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * mapping.h - devices of the device mapper that somebody has suspended. Caller: the keeper, before an unmount.
+ * mapping.h - devices of the device mapper. Callers: the keeper, before an unmount; lockd, when it frees a disk.
  *
  * `number` is "MAJOR:MINOR".
  */
@@ -12,5 +12,8 @@ int mapping_is_suspended(const char *number);
 
 /* Returns whether it was resumed. One with a new table is not: its change may be half made. This may wait for the disk. */
 int mapping_resume(const char *number);
+
+/* Returns whether it was removed. One that is in use is not. */
+int mapping_remove(const char *name);
 
 #endif

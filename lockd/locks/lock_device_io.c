@@ -24,6 +24,7 @@
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/fuse.h"
+#include "host/mapping.h"
 #include "host/mounts.h"
 #include "host/process.h"
 #include "lockd/daemon/lockd.h"
@@ -55,22 +56,6 @@ static int line_read(const char *folder, const char *name, char *text, size_t si
 	return got > 0 ? 0 : -1;
 }
 
-/* A volume of the device mapper, that nobody uses any more. */
-static int volume_remove(const char *name)
-{
-	struct dm_ioctl request = { .version = { DM_VERSION_MAJOR, 0, 0 },
-				    .data_size = sizeof request };
-	int fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
-	int rc = -1;
-
-	snprintf(request.name, sizeof request.name, "%s", name);
-	if (fd >= 0)
-		rc = ioctl(fd, DM_DEV_REMOVE, &request);
-	if (fd >= 0)
-		close(fd);
-	return rc;
-}
-
 static int array_stop(const char *name)
 {
 	char path[300];
@@ -91,7 +76,7 @@ static void holder_end(const char *folder, const char *name)
 	char volume[DM_NAME_LEN], level[64];
 
 	step_tell(LOCK_DEVICE_DISK);
-	if (line_read(folder, "dm/name", volume, sizeof volume) == 0 && volume_remove(volume) == 0)
+	if (line_read(folder, "dm/name", volume, sizeof volume) == 0 && mapping_remove(volume))
 		daemon_log(DAEMON_WARN, "volume %s: removed", volume);
 	else if (line_read(folder, "md/level", level, sizeof level) == 0 && array_stop(name) == 0)
 		daemon_log(DAEMON_WARN, "array %s: stopped", name);
