@@ -4,6 +4,7 @@
  *
  * One that waits at its question would fail the stop, which costs the node. S11: it must not get its answer after a move.
  */
+#include <glob.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,10 +13,26 @@
 
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
+#include "host/file.h"
 
 #define FOLDER "/run/lock/lvm"
 
 enum { AGAIN_MS = 100, INTERRUPT_ROUND = 50, KILL_ROUND = 200, ROUNDS = 250 };
+
+/* The table names who has taken the lock. A child may have kept it, and the number may be a stranger's by now. */
+static int has_lock(pid_t pid, const char *file)
+{
+	char pattern[64], text[1024];
+	glob_t all = { 0 };
+	int is_found = 0;
+
+	snprintf(pattern, sizeof pattern, "/proc/%d/fdinfo/*", (int)pid);
+	glob(pattern, GLOB_NOSORT, NULL, &all);
+	for (size_t i = 0; !is_found && i < all.gl_pathc; i++)
+		is_found = file_read(all.gl_pathv[i], text, sizeof text) > 0 && strstr(text, file);
+	globfree(&all);
+	return is_found;
+}
 
 /* Returns whether there was one. In proc_locks(5) a waiter has "->" before FLOCK. */
 static int holders_signal(const char *group, int signal)
@@ -40,7 +57,7 @@ static int holders_signal(const char *group, int signal)
 			continue;
 		is_held = 1;
 		pid = (pid_t)strtol(number, NULL, 10);
-		if (signal && pid > 1 && kill(pid, signal) == 0)
+		if (signal && pid > 1 && has_lock(pid, wanted) && kill(pid, signal) == 0)
 			keeper_say(
 				"volume group %s: process %d keeps its lock of LVM, and gets SIG%s",
 				group, (int)pid, sigabbrev_np(signal));

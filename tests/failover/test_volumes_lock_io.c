@@ -53,14 +53,19 @@ static int holder_end(const char *file, void (*at_interrupt)(int))
 	return WTERMSIG(status);
 }
 
-static void only_the_holder_is_ended_and_mildly_first(void **state)
+static void folder_enter(void)
 {
-	(void)state;
 	if (unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
 	    mount("run", "/run", "tmpfs", 0, NULL))
 		skip();
 	mkdir("/run/lock", 0755);
 	mkdir("/run/lock/lvm", 0700);
+}
+
+static void only_the_holder_is_ended_and_mildly_first(void **state)
+{
+	(void)state;
+	folder_enter();
 	assert_int_equal(holder_end("/run/lock/lvm/V_db", SIG_DFL), SIGINT);
 	assert_int_equal(holder_end("/run/lock/lvm/V_db", SIG_IGN), SIGKILL);
 	assert_int_equal(holder_end("/run/lock/lvm/V_other", SIG_DFL), SIGTERM);
@@ -68,10 +73,35 @@ static void only_the_holder_is_ended_and_mildly_first(void **state)
 	assert_int_equal(holder_end("/run/lock/lvm/V_db", SIG_DFL), SIGTERM);
 }
 
+/* This process takes the lock, and leaves it to a child. */
+static void who_no_longer_has_the_lock_is_spared(void **state)
+{
+	static const struct keeper without_lease;
+	pid_t pid;
+	int fd;
+
+	(void)state;
+	folder_enter();
+	fd = open("/run/lock/lvm/V_db", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	assert_int_equal(flock(fd, LOCK_EX), 0);
+	pid = fork();
+	if (pid == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		_exit(pause());
+	}
+	assert_true(pid > 0);
+	close(fd);
+	volumes_lock_free(&without_lease, "db");
+	kill(pid, SIGKILL);
+	waitpid(pid, NULL, 0);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(
-		only_the_holder_is_ended_and_mildly_first) };
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_the_holder_is_ended_and_mildly_first),
+		cmocka_unit_test(who_no_longer_has_the_lock_is_spared),
+	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
