@@ -54,6 +54,11 @@ static int agents_clash(const struct resource *a, const struct resource *b)
 	       strcmp(agent_file(of_a), agent_file(of_b)) == 0;
 }
 
+size_t unit_stem_length(const char *name)
+{
+	return strlen(name) - (strcmp(strrchr(name, '.') ?: "", ".sh") == 0 ? strlen(".sh") : 0);
+}
+
 /* A service of the system has one instance, whether it is named as a unit or by its init script. NULL: it is none. */
 static const char *service_of(const struct resource *r, size_t *length)
 {
@@ -66,7 +71,7 @@ static const char *service_of(const struct resource *r, size_t *length)
 		return NULL;
 	suffix = strrchr(name, '.');
 	*length = suffix && strcmp(suffix, ".service") == 0 ? (size_t)(suffix - name)
-							    : strlen(name);
+							    : unit_stem_length(name);
 	return name;
 }
 

@@ -202,6 +202,9 @@ struct resource_use {
 	int is_server; /* an OCF agent whose monitor tells of a daemon of this node, and of nothing else */
 };
 
+/* Its length without a final ".sh", which systemd-sysv-generator(8) drops from the name of an init script. */
+size_t unit_stem_length(const char *name);
+
 struct resource_use resource_use(const struct resource *resource);
 
 /* Is it a failover package that uses any of those? */

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "failover/package_wire.h"
 #include "host/cluster_file.h"
 #include "host/file.h"
 
@@ -33,7 +34,7 @@ const char *unit_id(const char *unit, char id[UNIT_NAME_BYTES])
 	for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++)
 		if (strcmp(strrchr(unit, '.') ?: "", suffixes[i]) == 0)
 			suffix = "";
-	snprintf(id, UNIT_NAME_BYTES, "%s%s", unit, suffix);
+	snprintf(id, UNIT_NAME_BYTES, "%.*s%s", (int)unit_stem_length(unit), unit, suffix);
 	return id;
 }
 

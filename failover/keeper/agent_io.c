@@ -255,11 +255,11 @@ static int boot_check(const struct agent *agent, struct err *err)
 static int mask_check(const struct agent *agent, struct err *err)
 {
 	static const char *const roots[] = { "/etc", "/run", "/lib" };
-	char path[PATH_MAX], real[PATH_MAX];
+	char path[PATH_MAX], real[PATH_MAX], id[UNIT_NAME_BYTES];
 
 	for (size_t i = 0; is_init_script(agent) && i < sizeof roots / sizeof *roots; i++) {
-		snprintf(path, sizeof path, "%s/systemd/system/%.255s.service", roots[i],
-			 basename(agent->path));
+		snprintf(path, sizeof path, "%s/systemd/system/%s", roots[i],
+			 unit_id(basename(agent->path), id));
 		if (strcmp(realpath(path, real) ?: "", "/dev/null") == 0)
 			return err_set(err, RC_CONFIG,
 				       "run systemctl unmask, and leave it disabled; if its vendor "

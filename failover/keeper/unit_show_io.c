@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/crc32c.h"
+#include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
 #include "host/clock.h"
@@ -52,7 +53,9 @@ static int64_t socket_stamp(void)
 /* S11: without --all a pattern misses the inactive units, and those may have processes. Each verb in use may be repeated. */
 int systemctl(const char *verb, const char *option, const char *name, char *out, struct err *err)
 {
-	const char *const argv[] = { "systemctl", verb, option, "--all", "--", name, NULL };
+	char id[UNIT_NAME_BYTES];
+	const char *unit = name && name[unit_stem_length(name)] ? unit_id(name, id) : name;
+	const char *const argv[] = { "systemctl", verb, option, "--all", "--", unit, NULL };
 
 	for (int tries = 0; tries < TRIES_MAX; tries++) {
 		const int64_t stamp = socket_stamp();

@@ -897,3 +897,15 @@ server() { script "$1" 'case $1 in start) touch on ;; stop) rm -f on ;; monitor)
 	await 'halted*ended*'
 	is_gone '/bin/sleep 1053'
 }
+
+@test "S11: the unit of the init script NAME.sh is NAME.service" {
+	unit shop 'ExecStart=/bin/sleep 1054' Restart=always
+	agent shop.sh 'kill "$(<pid)"'
+	inside systemctl enable --now shop
+	run -1 validate 'agent_name x' 'agent_type lsb:shop.sh'
+	[[ $output == *'at each boot'* ]]
+	inside systemctl disable shop
+	start 'agent_name x' 'agent_type lsb:shop.sh'
+	await 'running*'
+	is_gone '/bin/sleep 1054'
+}
