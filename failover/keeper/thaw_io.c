@@ -7,9 +7,11 @@
  */
 #include <glob.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "failover/keeper/keeper.h"
@@ -22,9 +24,9 @@
 enum { THAW_MS = 500, SUSPENDED_MS = 2000, AGAIN_MS = 20 };
 
 /* LVM suspends a volume for a moment, and resumes it itself. Returns 0 if it stays suspended. */
-static int suspension_end(const char *number, mono_t since)
+static int suspension_end(const char *number)
 {
-	const mono_t until = mono_add_ms(since, SUSPENDED_MS);
+	const mono_t until = mono_add_ms(clock_now(), SUSPENDED_MS);
 	int is_resumed;
 
 	while (mapping_is_suspended(number) && mono_before(clock_now(), until))
@@ -38,16 +40,21 @@ static int suspension_end(const char *number, mono_t since)
 	return is_resumed;
 }
 
-/* The mark of a mount begins with its device. Its path may be old, for a user may have renamed a folder on it. */
-static void mark_thaw(char *mark, mono_t since)
+/* The mark of a mount begins with the number of its device. This cuts off the rest. */
+static int mark_has_device(char *mark)
+{
+	mark[strcspn(mark, " ")] = '\0';
+	return strchr(mark, ':') != NULL;
+}
+
+/* Not by the path in its mark, for a user may have renamed a folder on that. */
+static void device_thaw(const char *number)
 {
 	char point[PATH_MAX];
 	struct err ignored;
 	int folder;
 
-	mark[strcspn(mark, " ")] = '\0';
-	if (!strchr(mark, ':') || !suspension_end(mark, since) ||
-	    !mounted_find(mark, point, sizeof point))
+	if (!suspension_end(number) || !mounted_find(number, point, sizeof point))
 		return;
 	folder = trust_folder_open(point, 0, NULL, &ignored);
 	if (folder < 0)
@@ -57,36 +64,54 @@ static void mark_thaw(char *mark, mono_t since)
 	close(folder);
 }
 
-/* In a child, for the kernel waits there if the disk hangs. */
-void storage_thaw(const struct keeper *keeper, const struct resource *resource)
+/* In a child, for the kernel waits there if the disk hangs. Returns the child if it has outlasted `wait_ms`, else 0. */
+static pid_t thaw_fork(const char *number, int wait_ms)
 {
+	const pid_t pid = fork();
 	struct pollfd end = { .events = POLLIN };
-	char mark[DEVICE_NUMBER_BYTES];
-	pid_t pid;
 
-	if (!storage_marked(keeper, resource, mark, sizeof mark))
-		return;
-	pid = fork();
+	if (pid < 0)
+		return 0;
 	if (pid == 0) {
-		mark_thaw(mark, clock_now());
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		device_thaw(number);
 		_exit(0);
 	}
 	end.fd = pidfd_open(pid, 0);
-	if (end.fd < 0)
-		return;
-	mark[strcspn(mark, " ")] = '\0';
-	poll(&end, 1, mapping_is_suspended(mark) ? SUSPENDED_MS + 2 * THAW_MS : THAW_MS);
+	poll(&end, 1, wait_ms);
 	close(end.fd);
+	return waitpid(pid, NULL, WNOHANG) ? 0 : pid;
 }
 
-/* `package` may be "*". */
-static void thawer_fork(const char *package, mono_t from)
+void storage_thaw(const struct keeper *keeper, const struct resource *resource)
+{
+	char mark[DEVICE_NUMBER_BYTES];
+
+	if (storage_marked(keeper, resource, mark, sizeof mark) && mark_has_device(mark))
+		thaw_fork(mark, mapping_is_suspended(mark) ? SUSPENDED_MS + 2 * THAW_MS : THAW_MS);
+}
+
+/* Each mark has one child at most. */
+static void marks_thaw(const glob_t *marks, pid_t *children)
+{
+	for (size_t i = 0; i < marks->gl_pathc; i++) {
+		char mark[DEVICE_NUMBER_BYTES] = "";
+
+		if ((!children[i] || waitpid(children[i], NULL, WNOHANG)) &&
+		    readlink(marks->gl_pathv[i], mark, sizeof mark - 1) > 0 &&
+		    mark_has_device(mark))
+			children[i] = thaw_fork(mark, AGAIN_MS);
+	}
+}
+
+void storage_thaw_from(const struct keeper *keeper, int of_all, mono_t from)
 {
 	const pid_t caller = getpid();
 	char pattern[PATH_MAX];
+	pid_t *children;
 	glob_t marks;
 
-	keeper_path(pattern, package, "taken.[0-9]*");
+	keeper_path(pattern, of_all ? "*" : keeper->package->name, "taken.[0-9]*");
 	if (mono_is_never(from) || glob(pattern, 0, NULL, &marks))
 		return;
 	if (fork()) {
@@ -94,22 +119,10 @@ static void thawer_fork(const char *package, mono_t from)
 		return;
 	}
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	for (; getppid() == caller; from = mono_add_ms(clock_now(), THAW_MS)) {
+	children = calloc(marks.gl_pathc, sizeof *children);
+	for (; children && getppid() == caller; from = mono_add_ms(clock_now(), THAW_MS)) {
 		clock_sleep_until(from);
-		for (size_t i = 0; i < marks.gl_pathc; i++) {
-			char mark[DEVICE_NUMBER_BYTES] = "";
-
-			if (readlink(marks.gl_pathv[i], mark, sizeof mark - 1) > 0)
-				mark_thaw(mark, from);
-		}
+		marks_thaw(&marks, children);
 	}
 	_exit(0);
-}
-
-/* A child waits at a disk that hangs. That of another package must not keep it from ours. */
-void storage_thaw_from(const struct keeper *keeper, int of_all, mono_t from)
-{
-	thawer_fork(keeper->package->name, from);
-	if (of_all)
-		thawer_fork("*", from);
 }
