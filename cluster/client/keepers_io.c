@@ -165,13 +165,16 @@ json_t *keepers_by_hand(struct err *err)
 	here = json_array();
 	detached = json_array();
 	while (all && (entry = readdir(all))) {
+		json_int_t state;
+
 		if (entry->d_name[0] == '.')
 			continue;
-		/* State 0 is halted. */
-		if (number_read(entry->d_name, "report", "state", 0) != 0)
+		/* State 0 is halted. S1: one that cannot be read may be any other. */
+		state = number_read(entry->d_name, "report", "state", 0);
+		if (state != 0)
 			json_array_append_new(here, json_string(entry->d_name));
 		if (!is_by_hand(entry->d_name)) {
-			if (number_read(entry->d_name, "report", "state", 0) == KEEPERS_DETACHED)
+			if (state == KEEPERS_DETACHED || state < 0)
 				json_array_append_new(detached, json_string(entry->d_name));
 			continue;
 		}

@@ -35,10 +35,14 @@ static int device_probe(const struct keeper *keeper, const char *device, struct 
 {
 	char path[PATH_MAX];
 	struct err ignored;
+	int rc;
 
 	snprintf(path, sizeof path, "%s", device);
-	if ((device[0] != '/' && storage_tag_find(keeper, device, path, &ignored)) ||
-	    file_system_is_exposed(path) || trust_mount_check(path, &ignored) ||
+	rc = device[0] == '/' ? 0 : storage_tag_find(keeper, device, path, &ignored);
+	if (rc && rc != RC_CONFIG)
+		return err_set(err, RC_STATE, "see that it is not mounted there",
+			       "blkid fails, so the node cannot tell whether %s is in use", device);
+	if (rc || file_system_is_exposed(path) || trust_mount_check(path, &ignored) ||
 	    device_is_free(path, &ignored) != RC_BUSY)
 		return 0;
 	return err_set(err, RC_BUSY, "unmount it there, and take it out of /etc/fstab",
@@ -109,21 +113,22 @@ int probe_package(const struct keeper *keeper, struct err *err)
 {
 	const struct package *package = keeper->package;
 	const int is_its_node = package_may_run_on(package, keeper->conf->nodes[keeper->self].name);
+	int rc = 0;
 
 	/* From the last on, for that is the order in which the admin must end them. */
 	for (unsigned r = package_is_probed(package) ? package->resources_count : 0; r--;) {
 		const struct resource_use use = resource_use(&package->resources[r]);
 
-		if ((use.address && agent_address_probe(use.address, err)) ||
-		    (use.device && (is_its_node || is_unique(use.device)) &&
-		     device_probe(keeper, use.device, err)) ||
+		if (use.device && (is_its_node || is_unique(use.device)))
+			rc = device_probe(keeper, use.device, err) ?: rc;
+		if (rc == RC_BUSY || (use.address && agent_address_probe(use.address, err)) ||
 		    (use.group && is_its_node && group_probe(&use, err)))
 			return err->rc;
 		if (use.unit && is_its_node && unit_is_seen_active(use.unit) &&
 		    !(use.is_server && permit_is_given(use.unit)) && unit_name_probe(use.unit, err))
 			return err->rc;
 	}
-	return package_is_probed(package) && is_its_node ? programs_probe(keeper, err) : 0;
+	return package_is_probed(package) && is_its_node ? programs_probe(keeper, err) ?: rc : rc;
 }
 
 enum script_flaw probe_script(const struct keeper *keeper, struct err *err)
