@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/path.h"
 #include "host/disk_identity.h"
@@ -60,7 +61,7 @@ static void tag_path(const char *name, size_t tag, char path[PATH_MAX])
 	path[used] = '\0';
 }
 
-int device_link_tag(const char *name, char *tag, size_t size)
+static int udev_link_tag(const char *name, char *tag, size_t size)
 {
 	static const char *const kinds[] = { "UUID=", "LABEL=", "PARTUUID=", "PARTLABEL=" };
 	char folder[PATH_MAX], real[PATH_MAX];
@@ -85,6 +86,24 @@ int device_link_tag(const char *name, char *tag, size_t size)
 		return 1;
 	}
 	return 0;
+}
+
+int device_link_tag(const char *name, char *tag, size_t size)
+{
+	enum { LINKS_MAX = 40 }; /* path_resolution(7) */
+	char path[PATH_MAX], next[PATH_MAX];
+
+	snprintf(path, sizeof path, "%s", name);
+	for (unsigned links = 0; !udev_link_tag(path, tag, size); links++) {
+		const ssize_t got = path[0] == '/' ? readlink(path, next, sizeof next) : -1;
+		char *end;
+
+		if (got <= 0 || links == LINKS_MAX)
+			return 0;
+		end = next[0] == '/' ? path : basename(path);
+		snprintf(end, (size_t)(path + sizeof path - end), "%.*s", (int)got, next);
+	}
+	return 1;
 }
 
 int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES])

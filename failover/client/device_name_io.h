@@ -20,7 +20,7 @@
 /* Such as UUID=. */
 int device_name_is_tag(const char *name);
 
-/* Is it udev's link for a tag? Then `tag` gets that. `size` is 16 at least. */
+/* Is it udev's link for a tag, or a link to that? Then `tag` gets that. `size` is 16 at least. */
 int device_link_tag(const char *name, char *tag, size_t size);
 
 /* Does a tag of this package mean one of its guarded disks? Else it means the disk that udev's link leads to. */

@@ -207,7 +207,7 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 	char source[PATH_MAX], number[DEVICE_NUMBER_BYTES];
 	struct err ignored;
 
-	if (count && !taken->origin)
+	if (count && !taken->origin && taken_is(taken, top))
 		taken_write(keeper, resource, taken->number, top->origin, taken->source,
 			    taken->point, &ignored);
 	else if (count && !taken_is(taken, top) &&
@@ -497,8 +497,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 		return 0;
 	if (agent_paths_check(device, directory, err) || outside_check(keeper, device, err))
 		return RC_UNSUPPORTED;
-	if (name_resolve(keeper, device, source, err) || storage_owner_check(keeper, source, err) ||
-	    tag_check(keeper, device, source, err))
+	if (name_resolve(keeper, device, source, err) || source_check(keeper, device, source, err))
 		return err->rc;
 	is_device = device_number(source, number, &ignored) == 0;
 	if (!is_device && stat(source, &found) == 0 && !S_ISDIR(found.st_mode))

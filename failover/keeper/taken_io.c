@@ -97,12 +97,21 @@ int taken_may_be_used(const struct taken *taken)
 	return device_node(taken->number, node) != 0 || device_is_free(node, &ignored) != 0;
 }
 
+/* S12: whoever mounts may follow a name to another disk than the one that was checked. FUSE and its like show no disk, and
+ * a mount that only reads may go through a loop device. */
+static int is_other_disk(const struct taken *taken, const struct mounted *mounted)
+{
+	return taken->number[0] && mounted->is_writable &&
+	       (mounted->btrfs[0] || strncmp(mounted->number, "0:", 2) != 0) &&
+	       !mounted_is_of(mounted, taken->number);
+}
+
 int taken_is(const struct taken *taken, const struct mounted *mounted)
 {
 	const uint64_t sequence = taken->sequence ? device_sequence(taken->number) : 0;
 
 	if (!taken->origin)
-		return 1;
+		return !is_other_disk(taken, mounted);
 	if (sequence && sequence != taken->sequence)
 		return 0;
 	return mounted->origin == taken->origin &&

@@ -80,7 +80,7 @@ teardown_file() { box_down; }
 	local base=$P
 	P=user start 'dependency_name d' "dependency_condition $base = up" 'service_name s' 'service_cmd "/bin/touch /run/base/x"' 'service_halt_timeout 1'
 	eventually inside pgrep --runstates D -x touch
-	P=user halt
+	P=user halt || { inside fsfreeze --unfreeze /run/base && false; }
 	inside setsid -f sh -c 'cd /run/base; trap "trap \"\" TERM; exec fsfreeze --freeze ." TERM; sleep 1080 & wait' &>/dev/null
 	eventually pid_of 'sleep 1080'
 	halt
@@ -365,6 +365,9 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	script blkid "exec $(command -v blkid) \"\$@\" $one $other"
 	PATH=$T:$PATH run ! validate "${mount[@]}"
 	[[ $output == *'LABEL=twin: both'* ]]
+	inside ln -s ../disk/by-label/twin /dev/shm/mine
+	PATH=$T:$PATH run ! validate 'fs_name /dev/shm/mine' "${mount[@]:1}"
+	[[ $output == *'LABEL=twin: both'* ]]
 	inside ln -s "$one" '/dev/disk/by-label/former\x20name'
 	PATH=$T:$PATH run ! validate 'fs_name /dev/disk/by-label/former\x20name' "${mount[@]:1}"
 	[[ $output == *'no longer has that tag'* ]]
@@ -404,6 +407,10 @@ finds() {
 	# On a node that is not the package's, the same name may be another disk.
 	finds '' 'node_name b' "fs_name $device" 'fs_directory /run/other'
 	finds "$uuid is mounted" 'node_name b' "fs_name UUID=$uuid" 'fs_directory /run/other'
+	script blkid 'exit 4'
+	PATH=$T:$PATH run -1 probe "fs_name UUID=$uuid" 'fs_directory /run/other'
+	[[ $output == *'cannot tell whether'* ]]
+	PATH=$T:$PATH finds "$device is mounted" "fs_name $device" 'fs_directory /run/one' "fs_name UUID=$uuid" 'fs_directory /run/other'
 	inside umount /run/by-hand
 	finds '' "fs_name UUID=$uuid" 'fs_directory /run/other'
 }
@@ -635,4 +642,40 @@ finds() {
 	await 'halted*ended*' || { inside fsfreeze --unfreeze /run/cold && false; }
 	P=cold halt
 	exec {first}<&- {second}<&-
+}
+
+@test "S12: a start fails if the agent has mounted another disk than the one that was checked" {
+	local one other first second
+	twins
+	script Filesystem "case \$1 in start) mount $other /run/$P ;; stop) umount /run/$P ;; *) mountpoint -q /run/$P || exit 7 ;; esac"
+	start 'agent_name f' "agent_type ocf:$T/Filesystem" "agent_parameter device $one" "agent_parameter directory /run/$P"
+	await '@(running|halted*ended)*'
+	[[ $(ask read) == 'halted start here none'*'something else is mounted'* ]]
+	run ! inside mountpoint "/run/$P"
+	exec {first}<&- {second}<&-
+}
+
+@test "S11: a file system whose thaw hangs keeps no other frozen" {
+	local one other first second hung third
+	twins
+	# The disk of the first lies on a file system that is frozen, so its own freeze hangs, and with it each thaw.
+	inside mount --mkdir "$other" /run/below
+	inside mkfs.ext4 -q /run/below/disk 1M
+	hung=$(inside losetup --find --show /run/below/disk)
+	exec {third}<"$hung"
+	losetup --detach "$hung"
+	P=both start "fs_name $hung" 'fs_directory /run/hung' "fs_name $one" 'fs_directory /run/cold'
+	P=both await 'running*'
+	exec {first}<&- {second}<&- {third}<&-
+	inside sh -c 'touch /run/hung/x; fsfreeze -f /run/cold; fsfreeze -f /run/below; exec fsfreeze -f /run/hung' &
+	eventually inside pgrep --runstates D -xf 'fsfreeze -f /run/hung'
+	start 'service_name s' 'service_cmd "/bin/mkdir /run/cold/x"' 'service_halt_timeout 1000'
+	eventually pid_of '/bin/mkdir /run/cold/x'
+	ask tell halted stop_ms=4000
+	run await 'halted*ended*'
+	inside fsfreeze --unfreeze /run/below
+	wait $!
+	P=both halt
+	eventually inside umount /run/below
+	[ "$status" = 0 ]
 }
