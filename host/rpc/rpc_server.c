@@ -656,6 +656,17 @@ static int path_clear(const char *path, struct err *err)
 	return rc;
 }
 
+/* RC_CONFIG keeps systemd from starting the daemon again, and a shortage may pass. */
+static int listen_failed(const char *path, int error, struct err *err)
+{
+	if (error == ENOSPC || error == EDQUOT || error == ENOMEM || error == ENOBUFS ||
+	    error == EMFILE || error == ENFILE)
+		return err_set(err, RC_INTERNAL, "see df -i, free, and the limits of open files",
+			       "%s: %s", path, strerror(error));
+	return err_set(err, RC_CONFIG, "give another --socket", "%s: %s", path,
+		       uv_strerror(-error));
+}
+
 static int pipe_listen(uv_pipe_t *pipe, const char *path, struct err *err)
 {
 	int rc = path_clear(path, err);
@@ -668,10 +679,7 @@ static int pipe_listen(uv_pipe_t *pipe, const char *path, struct err *err)
 	umask(mask);
 	if (rc == 0)
 		rc = uv_listen((uv_stream_t *)pipe, BACKLOG, connected);
-	if (rc)
-		return err_set(err, RC_CONFIG, "give another --socket", "%s: %s", path,
-			       uv_strerror(rc));
-	return 0;
+	return rc ? listen_failed(path, -rc, err) : 0;
 }
 
 int rpc_server_open(struct rpc_server **opened, uv_loop_t *loop, const struct rpc_service *service,
@@ -690,7 +698,8 @@ int rpc_server_open(struct rpc_server **opened, uv_loop_t *loop, const struct rp
 	server->pipe.data = server->sweep.data = server->turn.data = server;
 	server->open_handles = 3;
 	*opened = server;
-	folder_make_for(service->path, FOLDER_UNLISTED);
+	if (folder_make_for(service->path, FOLDER_UNLISTED) && errno == ENOSPC)
+		return listen_failed(service->path, ENOSPC, err);
 	if (pipe_listen(&server->pipe, service->path, err))
 		return err->rc;
 	/* What the daemon is there for does not depend on these users. */
