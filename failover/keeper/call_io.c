@@ -246,6 +246,18 @@ static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *c
 		storage_thaw_from(keeper, of_all, mono_add_ms(core->now, BUSY_MS));
 }
 
+/* The tools of a start that was killed may go on, as fsck or a helper of mount. They must not run beside those of the next.
+ * What a finished start has left is a daemon, as that of FUSE. */
+static int has_orphaned_tools(const struct keeper *keeper, const struct resource *resource,
+			      const struct keep_item *it)
+{
+	struct err ignored;
+
+	return it->call == CALL_START && it->is_midway &&
+	       (resource->kind == RESOURCE_FILE_SYSTEM || resource->kind == RESOURCE_VOLUMES) &&
+	       driver_of(resource)->check(keeper, resource, &ignored);
+}
+
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
 				   unsigned item, struct err *err)
 {
@@ -255,7 +267,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 
 	mounts_thaw(keeper, core, item);
 	if (it->call == CALL_KILL || it->call == CALL_CLEAR ||
-	    (it->call == CALL_STOP && it->is_midway))
+	    (it->call == CALL_STOP && it->is_midway) || has_orphaned_tools(keeper, resource, it))
 		item_clear(keeper, item);
 	if (it->call == CALL_CLEAR)
 		return OUTCOME_DONE;

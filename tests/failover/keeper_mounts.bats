@@ -679,3 +679,16 @@ finds() {
 	eventually inside umount /run/below
 	[ "$status" = 0 ]
 }
+
+@test "the fsck of a start that was killed does not stand in the way of the next" {
+	local one other first second
+	twins
+	script fsck '[ ! -e began ] || exit 0' \
+		"python3 -Sc 'import os, signal; os.open(\"$one\", os.O_EXCL); os.mkdir(\"began\"); signal.pause()' & wait"
+	PATH=$T:$PATH start "fs_name $one" "fs_directory /run/$P"
+	eventually test -e "$T/began"
+	inside kill -KILL "$(inside pgrep -P "$(inside pgrep -oxf "holdfast-keeper $P")" -x holdfast-call)"
+	await '@(running|halted)*'
+	[[ $(ask read) == running* ]]
+	exec {first}<&- {second}<&-
+}
