@@ -178,9 +178,21 @@ int keeper_start(const char *name, const char *text, const struct keeper_order *
 
 /* ---- orders and reports ---- */
 
+static int order_stands(const char *name, const struct keeper_order *order)
+{
+	json_t *wanted = fields_pack(order_fields, order), *written = keeper_record(name, "order");
+	const int is_same = json_equal(wanted, written);
+
+	json_decref(wanted);
+	json_decref(written);
+	return is_same;
+}
+
+/* A keeper can so be started again without any room. */
 int keeper_tell(const char *name, const struct keeper_order *order, struct err *err)
 {
-	if (keeper_record_put(name, "order", fields_pack(order_fields, order)))
+	if (!order_stands(name, order) &&
+	    keeper_record_put(name, "order", fields_pack(order_fields, order)))
 		return folder_failed(name, err);
 	keeper_ring(name);
 	return 0;
@@ -245,8 +257,11 @@ unsigned keeper_leftovers(const char *name, unsigned self)
 	struct keeper_report report;
 	unsigned nodes = nodes_read(name, "left");
 	char path[PATH_MAX];
+	struct stat folder;
 
-	if (access(keeper_path(path, KEEPER_UNSAVED, ""), F_OK) == 0)
+	if (access(keeper_path(path, KEEPER_UNSAVED, ""), F_OK) == 0 ||
+	    (stat(cluster_file_path(path, "packages"), &folder) == 0 &&
+	     folder.st_mode & KEEPER_UNSAVED_MODE))
 		return UINT16_MAX;
 	if (keeper_read(name, &report, NULL) == 0 && report.has_leftovers)
 		nodes |= 1U << (self - 1);

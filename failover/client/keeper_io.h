@@ -86,6 +86,9 @@ char *keeper_text(const char *name);
  * have left something on any node. */
 #define KEEPER_UNSAVED ".unsaved"
 
+/* The same, as a bit in the mode of `packages` in the state folder. A mode needs no room. */
+#define KEEPER_UNSAVED_MODE S_ISVTX
+
 /* The nodes on which it may have left something, as far as this machine's files know; node n is bit n - 1. They are
  * those of packages/NAME.left in the state folder, and `self` if the last report says so. This may wait for the disk. */
 unsigned keeper_leftovers(const char *name, unsigned self);

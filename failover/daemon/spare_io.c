@@ -5,11 +5,14 @@
  * NAME.detached has those on which it is detached, and .any.detached those that the log doubts.
  * The records of starts by hand go once the log has those copies.
  * While one of these two marks waits for the disk, KEEPER_UNSAVED says so. That outlasts a restart of packaged (S1).
+ * Once the disk has refused one, KEEPER_UNSAVED_MODE says so too. That outlasts a reboot.
  *
  * Caller: the loop. A worker writes, so a slow or full disk delays nothing.
  */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster/client/keepers_io.h"
@@ -88,6 +91,22 @@ int spares_take_over(void)
 	return -1;
 }
 
+/* Returns 0 or an errno. */
+static int unsaved_mode_set(int is_wanted)
+{
+	const int fd = open(spares.folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct stat folder;
+	int error = 0;
+
+	if (fd < 0)
+		return errno;
+	if (fstat(fd, &folder) || (!!(folder.st_mode & KEEPER_UNSAVED_MODE) != is_wanted &&
+				   (fchmod(fd, folder.st_mode ^ KEEPER_UNSAVED_MODE) || fsync(fd))))
+		error = errno;
+	close(fd);
+	return error;
+}
+
 static void work(uv_work_t *request)
 {
 	char path[PATH_MAX + 64], old[PACKAGE_TEXT_MAX + 1];
@@ -109,6 +128,7 @@ static void work(uv_work_t *request)
 			spares.lacks_a_mark |= is_mark(name);
 		}
 	}
+	spares.error = unsaved_mode_set(spares.lacks_a_mark) ?: spares.error;
 	others_remove();
 }
 

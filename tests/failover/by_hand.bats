@@ -339,6 +339,12 @@ new_waits() {
 	nodes power off a
 	nodes kill b packaged
 	rmdir "$NODES/b/state/packages/db.left"
+	# A reboot ends the first flag, and a failed disk refuses the second.
+	on b mv /run/holdfast/packages/.{unsaved,away}
+	run ! on b holdfast package break-glass -y db </dev/null
+	[[ $output == *'may have left something on a'* ]]
+	on b mv /run/holdfast/packages/.{away,unsaved}
+	chmod -t "$NODES/b/state/packages"
 	run ! on b holdfast package break-glass -y db </dev/null
 	[[ $output == *'may have left something on a'* ]]
 }
