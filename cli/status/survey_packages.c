@@ -185,12 +185,20 @@ static void absence_tell(struct survey *survey, const char *node, const char *wh
 		    "on NAMES: systemctl start packaged", "packaged does not answer");
 }
 
-static void unwritten_look(struct survey *survey, json_t *heres)
+static void daemons_look(struct survey *survey, json_t *heres)
 {
 	const char *node;
 	json_t *here;
 
 	json_object_foreach (heres, node, here) {
+		if (member_text(here, "full")[0]) {
+			survey_part(survey, "packaged", node, "full", "%s",
+				    member_text(here, "full"));
+			survey_find(survey, SURVEY_DEGRADED,
+				    "a failover to that node would fail or wait",
+				    "on NAMES: see df and df -i, and make room",
+				    "it has no room for a package");
+		}
 		if (!member_text(here, "unwritten")[0])
 			continue;
 		survey_part(survey, "packaged", node, "stuck", "%s",
@@ -226,7 +234,7 @@ void survey_packages(struct survey *survey)
 			    member_text(survey->packages, "held_up"));
 	if (member_count(survey->packages, "packages"))
 		heres = clusterd_ask_all(survey->cluster, "packages-here", HERE_MS);
-	unwritten_look(survey, heres);
+	daemons_look(survey, heres);
 	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
 		package_look(survey, it);
 		resources_look(survey, it, heres);

@@ -11,6 +11,7 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/text.h"
@@ -126,6 +127,16 @@ int keeper_reserve(const char *name)
 	return error ? -1 : 0;
 }
 
+int keeper_lacks_room(const char *folder)
+{
+	struct statvfs room;
+
+	/* A file system without a limit tells 0 for it. */
+	return statvfs(folder, &room) == 0 &&
+	       ((room.f_blocks && room.f_bfree * room.f_frsize < 2UL * RESERVE_BYTES) ||
+		(room.f_files && room.f_ffree < 2UL * RESERVE_INODES));
+}
+
 /* No more than is needed: whatever has filled the file system may take the rest. Returns 0 if none is left. */
 static int reserve_spend(const char *name, size_t bytes)
 {
@@ -139,7 +150,7 @@ static int reserve_spend(const char *name, size_t bytes)
 	return is_spent;
 }
 
-int keeper_inode_spend(const char *name)
+static int inode_spend(const char *name)
 {
 	char path[PATH_MAX];
 
@@ -147,6 +158,15 @@ int keeper_inode_spend(const char *name)
 		if (unlink(inode_path(path, name, i)) == 0)
 			return 1;
 	errno = ENOSPC;
+	return 0;
+}
+
+int keeper_link_make(const char *name, const char *text, const char *path)
+{
+	/* A long text needs a page too. */
+	while (symlink(text, path))
+		if (errno != ENOSPC || inode_spend(name) + reserve_spend(name, strlen(text)) == 0)
+			return -1;
 	return 0;
 }
 
@@ -159,7 +179,7 @@ static int file_put(const char *name, const char *file, const char *text)
 	snprintf(fresh, sizeof fresh, "%s~%d", keeper_path(path, name, file), (int)getpid());
 	do
 		fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	while (fd < 0 && errno == ENOSPC && keeper_inode_spend(name));
+	while (fd < 0 && errno == ENOSPC && inode_spend(name));
 	if (fd < 0)
 		return -1;
 	errno = ENOSPC; /* for a short write */

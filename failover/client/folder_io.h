@@ -69,8 +69,11 @@ const char *keeper_numbered(const char *file, unsigned number);
 /* Set room aside for the files of the package. 0, or -1 with errno. */
 int keeper_reserve(const char *name);
 
-/* Give one inode of that up. Returns 0, with ENOSPC, if none is left. */
-int keeper_inode_spend(const char *name);
+/* Is the file system of this folder too full for one more package? */
+int keeper_lacks_room(const char *folder);
+
+/* symlink(2), if need be with room that the package has set aside. */
+int keeper_link_make(const char *name, const char *text, const char *path);
 
 /* 0, or -1 with errno. The second takes the reference. */
 int keeper_file_put(const char *name, const char *file, const char *text);

@@ -5,7 +5,9 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "cluster/client/keepers_io.h"
 #include "failover/client/device_name_io.h"
+#include "failover/client/folder_io.h"
 #include "failover/client/permit_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/address.h"
@@ -326,6 +328,15 @@ static json_t *strays_make(size_t most)
 	return strays;
 }
 
+static json_t *full_find(void)
+{
+	char state[PATH_MAX];
+
+	if (keeper_lacks_room(keepers_folder()))
+		return json_string(keepers_folder());
+	return keeper_lacks_room(cluster_file_path(state, "")) ? json_string(state) : NULL;
+}
+
 /* The answer has no pages, so it names only the first few. A halt script may halt services too. */
 void list_troubles_run(struct rpc_call *call)
 {
@@ -368,8 +379,9 @@ void list_troubles_run(struct rpc_call *call)
 				json_object_set_new(unlinked, package->name,
 						    json_string(package->resources[r].name));
 	}
-	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:s*}", "halted_services",
-				    halted, "unlinked", unlinked, "restarts", restarts,
-				    "restarting", restarting, "unkept", unkept, "strays",
-				    strays_make(NAMED_MAX), "unwritten", turn_unwritten()));
+	rpc_call_ok(call,
+		    json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:s*, s:o*}", "halted_services",
+			      halted, "unlinked", unlinked, "restarts", restarts, "restarting",
+			      restarting, "unkept", unkept, "strays", strays_make(NAMED_MAX),
+			      "unwritten", turn_unwritten(), "full", full_find()));
 }

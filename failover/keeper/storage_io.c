@@ -107,14 +107,10 @@ int storage_mark(const struct keeper *keeper, const struct resource *resource, c
 		 struct err *err)
 {
 	char path[PATH_MAX], next[PATH_MAX + 8];
-	int failed;
 
 	snprintf(next, sizeof next, "%s" FILE_NEW_SUFFIX, mark_path(keeper, resource, path));
 	unlink(next);
-	do
-		failed = symlink(text, next);
-	while (failed && errno == ENOSPC && keeper_inode_spend(keeper->package->name));
-	if (failed || rename(next, path))
+	if (keeper_link_make(keeper->package->name, text, next) || rename(next, path))
 		return err_set(err, RC_INTERNAL, "make room there", "%.256s: %s", path,
 			       strerror(errno));
 	return 0;

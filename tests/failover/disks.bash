@@ -21,7 +21,9 @@ setup() {
 		while True:
 		    row = time.time_ns()
 		    try:
-		        os.write(rows, f"{socket.gethostname()} {row}\n".encode())
+		        line = f"{socket.gethostname()} {row}\n".encode()
+		        while line:
+		            line = line[os.write(rows, line):]
 		    except OSError:
 		        say("story", "refused")
 		        time.sleep(600)

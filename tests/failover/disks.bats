@@ -730,3 +730,19 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	on b mount --mkdir -o ro,noload /dev/shared/db /run/stray
 	eventually status_says a 'its disk /dev/shared/db is mounted on b too'
 }
+
+@test "status tells of a standby without room" {
+	cluster 2 --packages
+	on a holdfast package add db --node a --node b -- sleep 900
+	on b mount -t tmpfs -o size=64k,mode=711 small /run/holdfast/packages
+	run -1 on a holdfast status
+	[[ $output == *'no room for a package'*'on b: see df'* ]]
+}
+
+@test "a daemon without room for its socket ends so that systemd tries again" {
+	cluster 2 --packages
+	nodes kill b packaged
+	on b mount --mkdir -t tmpfs -o nr_inodes=1,mode=711 small /run/small
+	run -1 on b env HOLDFAST_PACKAGED_SOCKET=/run/small/p.sock timeout 20 packaged
+	[[ $output == *'p.sock: No space left'* ]]
+}

@@ -169,6 +169,7 @@ few_inodes() {
 	inside rm -r /run/few/.fill
 	ask adopt halted
 	await 'halted none halt*'
+	inside jq -e .has_leftovers==1 "$HOLDFAST_PACKAGES_DIR/$P/report"
 }
 
 @test "a stop that is killed with its keeper gets its time again" {
