@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <pthread.h>
@@ -296,8 +295,28 @@ int lockd_state_image_check(const struct lockd *lockd, const struct disk *disk,
 	return initialisations_check(lockd, disk, super, &known, err);
 }
 
+static const char *served_path(const struct lockd *lockd, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/lockd-%u.served", lockd->options.state_dir,
+		 lockd->options.node);
+	return path;
+}
+
+uint64_t lockd_state_cluster(const struct lockd *lockd)
+{
+	char path[PATH_MAX], bytes[sizeof(uint64_t) + 1];
+	uint64_t id = 0;
+
+	if (file_read(served_path(lockd, path), bytes, sizeof bytes) == sizeof id)
+		memcpy(&id, bytes, sizeof id);
+	return id;
+}
+
 static void initialisations_note(const struct lockd *lockd, int may_supersede)
 {
+	const uint64_t served = lockd_state_cluster(lockd), id = lockd->super.head.cluster;
+	int is_in_force = may_supersede || !served;
+	char path[PATH_MAX];
 	struct initialisations known;
 	struct err ignored;
 
@@ -309,6 +328,11 @@ static void initialisations_note(const struct lockd *lockd, int may_supersede)
 			continue;
 		keep(known.path, "initialisation", known.ids,
 		     sizeof known.ids - sizeof known.ids[0]);
+		keepers_wait();
+		is_in_force = 1;
+	}
+	if (is_in_force && id && id != served) {
+		keep(served_path(lockd, path), "cluster", &id, sizeof id);
 		keepers_wait();
 	}
 }
@@ -417,29 +441,6 @@ int lockd_state_is_dying(const struct lockd *lockd)
 }
 
 /* ---- start and end ---- */
-
-uint64_t lockd_state_cluster(const struct lockd *lockd)
-{
-	char pattern[PATH_MAX], first[sizeof(uint64_t) + 1];
-	glob_t found = { 0 };
-	time_t newest = 0;
-	uint64_t id = 0;
-
-	snprintf(pattern, sizeof pattern, "%s/lockd-*-%u.clusters", lockd->options.state_dir,
-		 lockd->options.node);
-	glob(pattern, 0, NULL, &found);
-	for (size_t i = 0; i < found.gl_pathc; i++) {
-		struct stat file;
-
-		if (stat(found.gl_pathv[i], &file) || file.st_mtime < newest ||
-		    file_read(found.gl_pathv[i], first, sizeof first) != sizeof id)
-			continue;
-		newest = file.st_mtime;
-		memcpy(&id, first, sizeof id);
-	}
-	globfree(&found);
-	return id;
-}
 
 int lockd_state_open(struct lockd *lockd, struct err *err)
 {

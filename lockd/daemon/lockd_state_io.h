@@ -28,7 +28,7 @@ int lockd_state_image_check(const struct lockd *lockd, const struct disk *disk,
 			    const struct super_record *super, struct err *err);
 
 /* Under clusterd: all members have confirmed the open disks. Only now do earlier initialisations count as old.
- * The first call may wait a second for each disk; later ones do nothing. */
+ * The first call may wait a second for each file that it writes; later ones do nothing. */
 void lockd_state_confirm(const struct lockd *lockd);
 
 /* The id of the cluster whose disks this node has met last; 0: none. It needs only the options. */
