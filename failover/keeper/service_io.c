@@ -5,6 +5,8 @@
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <wordexp.h>
@@ -284,20 +286,28 @@ static int service_start(const struct keeper *keeper, const struct resource *res
 	return resource->service.ready ? ready_await(keeper, resource, err) : 0;
 }
 
-/* The caller kills what is left. */
+/* The caller kills what is left. A stop may be made again, after its SIGTERM has ended the main process. The others must keep
+ * their time, and get no second signal. The mode of the process's record tells how far it came, and needs no room. */
 static int service_stop(const struct keeper *keeper, const struct resource *resource,
 			struct err *err)
 {
-	/* What a dead service has left must not hold its failover up for long. */
-	const uint32_t ms = resource->halt_ms > 100 &&
-					    service_check(keeper, resource, err) == RC_STATE
-				    ? 100
-				    : resource->halt_ms;
-	char group[GROUP_NAME_BYTES];
+	enum { WAS_ALIVE = S_IXUSR, IS_SIGNALLED = S_IXGRP, ORPHANS_MS = 100 };
+	const unsigned item = item_of(keeper, resource);
+	char group[GROUP_NAME_BYTES], path[PATH_MAX];
+	struct stat record = { .st_mode = S_IRUSR };
+	uint32_t ms;
 
-	group_derive(keeper->group, item_of(keeper, resource), 1, group);
-	group_signal(group, SIGTERM);
+	stat(keeper_path(path, keeper->package->name, keeper_numbered("process", item)), &record);
+	if (service_check(keeper, resource, err) != RC_STATE)
+		record.st_mode |= WAS_ALIVE;
+	chmod(path, record.st_mode);
+	group_derive(keeper->group, item, 1, group);
+	if (!(record.st_mode & IS_SIGNALLED))
+		group_signal(group, SIGTERM);
+	chmod(path, record.st_mode | IS_SIGNALLED);
 	group_signal(group, SIGCONT);
+	/* What a dead service has left must not hold its failover up for long. */
+	ms = record.st_mode & WAS_ALIVE ? resource->halt_ms : MIN(resource->halt_ms, ORPHANS_MS);
 	if (!program_await_end(group, 0, mono_add_ms(clock_now(), ms)))
 		keeper_say("service %s: still there %u ms after SIGTERM", resource->name, ms);
 	return 0;

@@ -65,6 +65,14 @@ keeper_kill() {
 	await '* ended *'
 }
 
+call_pid() { inside pgrep -P "$(inside pgrep -oxf "holdfast-keeper $P")" -x holdfast-call; }
+
+# The keeper makes that call again.
+call_kill() { inside kill -KILL "$(call_pid)"; }
+
+# It waits for the end of processes. A call that does not is soon gone, or has not paused so often.
+call_waits() { inside awk '/^voluntary_ctxt/ { exit $2 < 30 }' "/proc/$(call_pid)/status"; }
+
 # script NAME LINE...: it notes each call in the trace
 script() {
 	printf '%s\n' '#!/bin/bash' "cd $T" "echo $1 \$* >>trace" "${@:2}" >"$T/$1"

@@ -438,3 +438,18 @@ few_inodes() {
 	run ! checked 10.13.7.0/24 'QS_HOST nowhere.invalid'
 	[[ $output == *'nowhere.invalid does not resolve'* ]]
 }
+
+@test "a stop that is made again leaves the workers of a service their time, and sends no second signal" {
+	script db 'f() { trap - TERM; : >flushing; set -- db; '"$UNTIL_TOLD"'; : >flushed; exit; }; trap f TERM; : >ready; sleep 1000 & wait'
+	start 'service_name s' "service_cmd \"$T/db; true\"" 'service_halt_timeout 600'
+	eventually test -e "$T/ready"
+	await 'running*'
+	ask tell halted
+	eventually test -e "$T/flushing"
+	eventually call_waits
+	call_kill
+	eventually call_waits
+	touch "$T/db.go"
+	await 'halted none none ended*'
+	[ -e "$T/flushed" ]
+}
