@@ -27,7 +27,7 @@
 #include "host/program.h"
 #include "lockd/client/lockd_client_io.h"
 
-enum { AGAIN_MS = 100, CONNECT_MS = 50, ORDER_MS = 1000, RELEASE_MS = 250 };
+enum { AGAIN_MS = 100, CONNECT_MS = 50, ORDER_MS = 1000, RELEASE_MS = 250, SILENT_ENDS_MAX = 3 };
 
 enum wish { WISH_HOLD, WISH_RELEASE, WISH_DETACH, WISH_REVOKE };
 
@@ -59,7 +59,8 @@ static struct {
 	const char *asked; /* of lockd, or of the tool */
 	int tool;	   /* the output of `lockd --by-hand` or `--free`; -1: none runs */
 	pid_t tool_pid;
-	char said[512]; /* its last line */
+	unsigned silent_ends; /* in a row */
+	char said[512];	      /* its last line */
 } hold = { .events = -1, .tool = -1 };
 
 /* ---- small steps ---- */
@@ -457,6 +458,13 @@ static void tool_read(void)
 	close(hold.tool);
 	hold.tool = -1;
 	waitpid(hold.tool_pid, NULL, WNOHANG);
+	/* Without a word it was killed, and has found nothing out. S5: but the word for a take was given once. */
+	if (!hold.said[0] && strcmp(hold.asked, "take") != 0 &&
+	    ++hold.silent_ends <= SILENT_ENDS_MAX) {
+		try_in(AGAIN_MS);
+		return;
+	}
+	hold.silent_ends = 0;
 	if (hold.said[0])
 		err_set(&hold.why, RC_STATE, NULL, "%s", hold.said);
 	tool_ended(strcmp(hold.said, "done") == 0);
