@@ -56,7 +56,9 @@ static int agents_clash(const struct resource *a, const struct resource *b)
 
 size_t unit_stem_length(const char *name)
 {
-	return strlen(name) - (strcmp(strrchr(name, '.') ?: "", ".sh") == 0 ? strlen(".sh") : 0);
+	const int is_script = !strchr(name, '@') && strcmp(strrchr(name, '.') ?: "", ".sh") == 0;
+
+	return strlen(name) - (is_script ? strlen(".sh") : 0);
 }
 
 /* A service of the system has one instance, whether it is named as a unit or by its init script. NULL: it is none. */

@@ -147,6 +147,9 @@ static int agent_run(struct agent *agent, const char *action, uint32_t ms, uint3
 	for (unsigned i = 0; agent->form == AGENT_HEARTBEAT && i < agent->resource->settings_count;
 	     i++)
 		argv[count++] = agent->resource->settings[i].value ?: "";
+	/* file_system_agent_take() has put the node there that it has checked. */
+	if (count > 1 && package_agent_setting(agent->resource, "Filesystem", "device"))
+		argv[1] = getenv("OCF_RESKEY_device") ?: argv[1];
 	argv[count] = action;
 	snprintf(name, sizeof name, "%.*s %s", NAME_MAX, basename(agent->path), action);
 	if (strcmp(action, "status") == 0)

@@ -70,12 +70,10 @@ static void device_search(const char *path, void *context)
 		snprintf(search->found, sizeof search->found, "%s", path);
 }
 
-/* The guarded disks, and their partitions, volumes and arrays. The paths of a multipath device are not among them. */
-static int guarded_search(const struct keeper *keeper, struct search *search)
+/* These disks, and their partitions, volumes and arrays. The paths of a multipath device are not among them. */
+static int disks_search(const char *const *paths, unsigned count, struct search *search)
 {
 	char disks[CLUSTER_GUARDS_MAX][DEVICE_NUMBER_BYTES] = { "" };
-	const char *paths[CLUSTER_GUARDS_MAX];
-	const unsigned count = storage_devices(keeper, paths);
 	struct err ignored;
 
 	for (unsigned i = 0; i < count; i++)
@@ -84,6 +82,13 @@ static int guarded_search(const struct keeper *keeper, struct search *search)
 	if (count)
 		devices_on_each(disks, count, device_search, search);
 	return search->rc;
+}
+
+static int guarded_search(const struct keeper *keeper, struct search *search)
+{
+	const char *paths[CLUSTER_GUARDS_MAX];
+
+	return disks_search(paths, storage_devices(keeper, paths), search);
 }
 
 int storage_guards_have(const struct keeper *keeper, const char *tag)
@@ -110,21 +115,43 @@ int storage_tag_find(const struct keeper *keeper, const char *tag, char path[PAT
 	return search.found[0] ? 0 : storage_bearer_check(tag, path, err);
 }
 
+/* The next line of such a list that is a whole disk, and no path of one; NULL: none. */
+static const char *bearer_next(char **rest)
+{
+	char number[DEVICE_NUMBER_BYTES];
+	struct err ignored;
+	const char *path;
+
+	do
+		path = strsep(rest, "\n");
+	while (path && (device_number(path, number, &ignored) || device_is_below_another(number)));
+	return path;
+}
+
 int storage_tag_check(const char *tag, struct err *err)
 {
-	char list[LIST_BYTES] = "", *rest = list, number[DEVICE_NUMBER_BYTES];
-	const char *first = NULL;
-	struct err ignored;
+	char list[LIST_BYTES] = "", *rest = list;
+	const char *first, *second;
 
 	if (bearers_list(tag, NULL, list, sizeof list, err))
 		return err->rc;
-	for (const char *path; (path = strsep(&rest, "\n"));) {
-		if (device_number(path, number, &ignored) || device_is_below_another(number))
-			continue;
-		if (first)
-			return ambiguous(tag, first, path, err);
-		first = path;
-	}
+	first = bearer_next(&rest);
+	second = bearer_next(&rest);
+	return second ? ambiguous(tag, first, second, err) : 0;
+}
+
+int storage_tag_is_free(const struct keeper *keeper, const char *tag, struct err *err)
+{
+	char list[LIST_BYTES] = "", *rest = list;
+	struct search search = { .tag = tag, .is_top_only = 1, .err = err };
+
+	if (guarded_search(keeper, &search) == 0 && search.found[0])
+		return device_is_free(search.found, err);
+	if (bearers_list(tag, NULL, list, sizeof list, err))
+		return err->rc;
+	for (const char *path; (path = bearer_next(&rest));)
+		if (device_is_free(path, err) == RC_BUSY)
+			return RC_BUSY;
 	return 0;
 }
 
@@ -165,16 +192,17 @@ int storage_copy_check(const struct keeper *keeper, const char *path, struct err
 	char number[DEVICE_NUMBER_BYTES], uuid[UUID_BYTES] = "", tag[UUID_BYTES + 8];
 	struct search search = { .tag = tag, .err = err };
 	struct err ignored;
+	const char *paths[CLUSTER_GUARDS_MAX];
+	const unsigned count = storage_devices_with_bases(keeper, paths);
 
-	if (!storage_guards(keeper) || device_number(path, number, &ignored) ||
-	    storage_is_guarded(keeper, path))
+	if (!count || device_number(path, number, &ignored) || storage_lies_on(path, paths, count))
 		return 0;
 	if (blkid_ask("value", "--match-tag=UUID", path, uuid, sizeof uuid, err))
 		return err->rc;
 	if (!uuid[0])
 		return 0;
 	snprintf(tag, sizeof tag, "UUID=%.*s", (int)strcspn(uuid, "\n"), uuid);
-	if (guarded_search(keeper, &search) || !search.found[0])
+	if (disks_search(paths, count, &search) || !search.found[0])
 		return search.rc;
 	return err_set(err, RC_CONFIG, "name the guarded disk, or give the copy a UUID of its own",
 		       "%.200s: is a copy of the guarded %.200s, or another path to it", path,

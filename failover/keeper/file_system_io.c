@@ -22,6 +22,7 @@
 #include "failover/client/device_name_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/mount_tools_io.h"
+#include "failover/keeper/source_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/taken_io.h"
 #include "failover/mount_options_wire.h"
@@ -33,84 +34,10 @@
 
 /* ---- what it is ---- */
 
-/* The path behind UUID= and its like, or behind udev's link for that: a copy may get it at any time (S12).
- * Anything else stays as it is. */
-static int name_resolve(const struct keeper *keeper, const char *name, char source[PATH_MAX],
-			struct err *err)
-{
-	if (device_link_tag(name, source, PATH_MAX) && realpath(name, source))
-		return 0;
-	snprintf(source, PATH_MAX, "%s", name);
-	return device_name_is_tag(name) ? storage_tag_find(keeper, name, source, err) : 0;
-}
-
-/* S12: packaged must take the tag for the same disk, when it looks for one disk in two packages. */
-static int tag_check(const struct keeper *keeper, const char *name, const char *source,
-		     struct err *err)
-{
-	char linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
-
-	if (!device_name_is_tag(name))
-		return storage_link_check(keeper, name, source, err);
-	if (storage_is_guarded(keeper, source))
-		return 0;
-	if (storage_tag_check(name, err) || device_number(source, found, err))
-		return err->rc;
-	if (device_tags_are_guarded(keeper->package, keeper->conf))
-		return err_set(err, RC_CONFIG, "guard that disk too, or name it below /dev",
-			       "%.200s: is %.200s, which is no guarded disk of the package", name,
-			       source);
-	if (!device_name_number(name, linked) || strcmp(linked, found) != 0)
-		return err_set(
-			err, RC_CONFIG, "run udevadm trigger on that device",
-			"%.200s: is %.200s, but udev's link below /dev/disk does not lead there",
-			name, source);
-	return 0;
-}
-
-/* S12: is it the device that is meant? */
-static int source_check(const struct keeper *keeper, const char *name, const char *source,
-			struct err *err)
-{
-	if (storage_owner_check(keeper, source, err) || storage_copy_check(keeper, source, err))
-		return err->rc;
-	return tag_check(keeper, name, source, err);
-}
-
-/* S12: packaged follows only names below /dev when it looks for one disk in two packages. */
-static int outside_check(const struct keeper *keeper, const char *name, struct err *err)
-{
-	char path[PATH_MAX];
-	struct stat found;
-
-	/* A keeper works in the root folder. */
-	snprintf(path, sizeof path, "/%s", name);
-	if (strncmp(name, "/dev/", 5) == 0 || stat(path, &found) || !S_ISBLK(found.st_mode) ||
-	    storage_is_guarded(keeper, path))
-		return 0;
-	return err_set(err, RC_CONFIG, "name it below /dev, as /dev/disk/by-id has it",
-		       "%.200s: is a disk, and under this name another package could have it too",
-		       name);
-}
-
-/* S11: a loop device that mount(8) makes has no name here, so the stop could not find all its mounts. */
-int file_system_source_check(const struct keeper *keeper, const char *source, const char *options,
+int file_system_source_check(const struct keeper *keeper, const char *name, const char *options,
 			     struct err *err)
 {
-	const char *words = options ?: "";
-	struct stat found;
-
-	if (!options_are_read_only(words) &&
-	    (options_have(words, "loop") || strstr(words, "loop=") || strstr(words, "offset=") ||
-	     strstr(words, "sizelimit=") ||
-	     (!options_bind(words) && source[0] == '/' && stat(source, &found) == 0 &&
-	      S_ISREG(found.st_mode))))
-		return err_set(err, RC_CONFIG, "mount a block device directly, or mount it with ro",
-			       "%.200s: would be mounted through a loop device, whose end cannot "
-			       "be proven",
-			       source);
-	return outside_check(keeper, source, err)
-		       ?: storage_whole_check(keeper, source, options, err);
+	return source_name_check(keeper, name, err) ?: source_end_check(keeper, name, options, err);
 }
 
 int file_system_is_exposed(const char *directory)
@@ -127,7 +54,7 @@ int file_system_is_exposed(const char *directory)
 /* Validation finds the links of this machine. Those of a shared disk show only at the start. */
 static int links_check(const char *source, const char *directory, struct err *err)
 {
-	if (source[0] == '/' && source[1] != '/' && trust_mount_check(source, err))
+	if (source_is_path(source) && trust_mount_check(source, err))
 		return err->rc;
 	return trust_mount_check(directory, err);
 }
@@ -183,16 +110,16 @@ int file_system_agent_validate(const struct resource *resource, struct err *err)
 
 /* A volume that was activated again may have another number. Is the mount what a start would make now? */
 static int is_renumbered(const struct keeper *keeper, const char *name, const struct taken *taken,
-			 const struct mounted *mounted, char source[PATH_MAX],
-			 char number[DEVICE_NUMBER_BYTES])
+			 const struct mounted *mounted, char number[DEVICE_NUMBER_BYTES])
 {
+	char source[PATH_MAX];
 	struct err ignored;
 
-	return taken->number[0] &&
+	return taken->number[0] && taken->origin &&
 	       (device_is_gone(taken->number, taken->sequence) || !taken_may_be_used(taken)) &&
-	       name_resolve(keeper, name, source, &ignored) == 0 &&
+	       source_resolve(keeper, name, source, &ignored) == 0 &&
 	       device_number(source, number, &ignored) == 0 && mounted_is_of(mounted, number) &&
-	       source_check(keeper, name, source, &ignored) == 0;
+	       source_identity_check(keeper, name, source, &ignored) == 0;
 }
 
 /* Read the mark, after it has learnt what is mounted. Returns how many mounts the directory has. */
@@ -204,15 +131,14 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 	const struct mounted *top = &stack[count ? count - 1 : 0];
 	const char *name = package_agent_setting(resource, "Filesystem", "device")
 				   ?: resource->name;
-	char source[PATH_MAX], number[DEVICE_NUMBER_BYTES];
+	char number[DEVICE_NUMBER_BYTES];
 	struct err ignored;
 
 	if (count && !taken->origin && taken_is(taken, top))
-		taken_write(keeper, resource, taken->number, top->origin, taken->source,
-			    taken->point, &ignored);
-	else if (count && !taken_is(taken, top) &&
-		 is_renumbered(keeper, name, taken, top, source, number))
-		taken_write(keeper, resource, number, top->origin, source, taken->point, &ignored);
+		taken_write(keeper, resource, taken->number, top, taken->source, taken->point,
+			    &ignored);
+	else if (count && !taken_is(taken, top) && is_renumbered(keeper, name, taken, top, number))
+		taken_write(keeper, resource, number, top, name, taken->point, &ignored);
 	else
 		return count;
 	return taken_read(keeper, resource, taken) ? count : 0;
@@ -277,7 +203,7 @@ static unsigned needs(const struct keeper *keeper, const struct resource *resour
 	char source[PATH_MAX];
 	struct err ignored;
 
-	if (name_resolve(keeper, resource->name, source, &ignored) == 0 &&
+	if (source_resolve(keeper, resource->name, source, &ignored) == 0 &&
 	    storage_is_guarded(keeper, source))
 		return 0;
 	return group ? volumes_driver.needs(keeper, group) : PROVEN_PROCESSES;
@@ -300,18 +226,14 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	/* What starts before it may bring its source. */
 	if (resource != keeper->package->resources || keeper->package->dependencies_count)
 		return 0;
-	if (name_resolve(keeper, resource->name, source, err) ||
-	    tag_check(keeper, resource->name, source, err))
-		return err->rc;
-	if (source[0] == '/' && source[1] != '/' && stat(source, &found))
-		return err_set(err, RC_CONFIG, "check fs_name, and name its volume group with vg",
-			       "%s: %s", resource->name, strerror(errno));
-	return 0;
+	return source_resolve(keeper, resource->name, source, err)
+		       ?: source_tag_check(keeper, resource->name, source, err);
 }
 
 static int check(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	const char *directory = resource->fs.directory, *options = resource->fs.mount_options;
+	char node[DEVICE_NODE_BYTES];
 	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
 	const size_t count = taken_look(keeper, resource, &taken, stack);
@@ -323,9 +245,11 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 	if (!stack[count - 1].is_writable && !options_are_read_only(options))
 		return err_set(err, RC_STATE, "see dmesg", "%s: has become read-only", directory);
 	/* The cache has answered all that, even if the disk hangs. */
-	return taken.number[0] && access(taken.source, F_OK) == 0
-		       ? device_answers(taken.source, err)
-		       : 0;
+	if (!taken.number[0])
+		return 0;
+	if (device_node(taken.number, node) == 0)
+		return device_answers(node, err);
+	return access(taken.source, F_OK) == 0 ? device_answers(taken.source, err) : 0;
 }
 
 static int device_prepare(const char *name, const char *source, struct err *err)
@@ -384,9 +308,10 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
 	if (nesting_check(keeper, point, err) ||
-	    name_resolve(keeper, resource->name, source, err) ||
-	    source_check(keeper, resource->name, source, err) ||
-	    file_system_source_check(keeper, source, resource->fs.mount_options, err))
+	    source_resolve(keeper, resource->name, source, err) ||
+	    source_identity_check(keeper, resource->name, source, err) ||
+	    source_name_check(keeper, resource->name, err) ||
+	    source_end_check(keeper, source, resource->fs.mount_options, err))
 		return err->rc;
 	if (device_number(source, number, &ignored) == 0) {
 		if (device_prepare(resource->name, source, err) || fsck_run(resource, source, err))
@@ -398,12 +323,12 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 					 "%.200s: is no block device", source);
 	}
 	bare_close(folder, point, resource->fs.type, source);
-	if (taken_write(keeper, resource, number, 0, source, point, err) ||
+	if (taken_write(keeper, resource, number, NULL, resource->name, point, err) ||
 	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
 		return err->rc;
 	if (!point_find(handle, after) || strcmp(point, after) == 0)
 		return 0;
-	taken_write(keeper, resource, number, 0, source, after, &ignored);
+	taken_write(keeper, resource, number, NULL, resource->name, after, &ignored);
 	return err_set(err, RC_STATE, "see who may write the folders above it",
 		       "%s: was renamed during the mount", directory);
 }
@@ -416,6 +341,7 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 
 	if (taken_read(keeper, resource, &taken) && mounted_at(taken.point, stack))
 		return check(keeper, resource, err);
+	source_await(resource->name, (int64_t)keeper->package->mount_retries * MOUNT_AGAIN_MS);
 	if (links_check(resource->name, resource->fs.directory, err))
 		return err->rc;
 	folder = trust_folder_open(resource->fs.directory, 0755, &is_foreign, err);
@@ -464,7 +390,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	}
 	if (taken_end(keeper, &taken, err))
 		return err->rc;
-	if (own && own->is_fuse)
+	if (taken.is_fuse || (own && own->is_fuse))
 		daemon_await(keeper, resource);
 	storage_unmark(keeper, resource);
 	return 0;
@@ -495,9 +421,13 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 
 	if (!device || !directory)
 		return 0;
-	if (agent_paths_check(device, directory, err) || outside_check(keeper, device, err))
+	source_await(device, resource->start_ms / 4);
+	if (agent_paths_check(device, directory, err) || source_name_check(keeper, device, err) ||
+	    source_resolve(keeper, device, source, err) ||
+	    source_end_check(keeper, source,
+			     package_agent_setting(resource, "Filesystem", "options"), err))
 		return RC_UNSUPPORTED;
-	if (name_resolve(keeper, device, source, err) || source_check(keeper, device, source, err))
+	if (source_identity_check(keeper, device, source, err))
 		return err->rc;
 	is_device = device_number(source, number, &ignored) == 0;
 	if (!is_device && stat(source, &found) == 0 && !S_ISDIR(found.st_mode))
@@ -525,7 +455,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	/* Its start must mount the device that was checked. */
 	if (!device_name_is_tag(device))
 		environment_set("OCF_RESKEY_device", "%s", source);
-	return is_device ? taken_write(keeper, resource, number, 0, source, point, err) : 0;
+	return is_device ? taken_write(keeper, resource, number, NULL, device, point, err) : 0;
 }
 
 int file_system_agent_check(const struct keeper *keeper, const struct resource *resource,

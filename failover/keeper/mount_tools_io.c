@@ -15,7 +15,6 @@
 enum {
 	WORDS_MAX = 64,
 	FSCK_CORRECTED = 3, /* the bits of fsck(8) that leave no error */
-	MOUNT_AGAIN_MS = 1000,
 };
 
 struct command {

@@ -9,6 +9,8 @@
 
 #include "failover/keeper/resource.h"
 
+enum { MOUNT_AGAIN_MS = 1000 }; /* between the tries of fs_mount_retry_count */
+
 /* Errors that fsck has corrected are none. */
 int fsck_run(const struct resource *resource, const char *source, struct err *err);
 

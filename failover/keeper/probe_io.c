@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "failover/client/device_name_io.h"
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
@@ -33,18 +34,23 @@ static int is_unique(const char *device)
  * A path that a user could lead to another device is not opened. */
 static int device_probe(const struct keeper *keeper, const char *device, struct err *err)
 {
-	char path[PATH_MAX];
+	char tag[PATH_MAX];
 	struct err ignored;
-	int rc;
+	int rc = 0;
 
-	snprintf(path, sizeof path, "%s", device);
-	rc = device[0] == '/' ? 0 : storage_tag_find(keeper, device, path, &ignored);
-	if (rc && rc != RC_CONFIG)
-		return err_set(err, RC_STATE, "see that it is not mounted there",
-			       "blkid fails, so the node cannot tell whether %s is in use", device);
-	if (rc || file_system_is_exposed(path) || trust_mount_check(path, &ignored) ||
-	    device_is_free(path, &ignored) != RC_BUSY)
+	if (device[0] != '/')
+		rc = storage_tag_is_free(keeper, device, &ignored);
+	else if (file_system_is_exposed(device) || trust_mount_check(device, &ignored))
 		return 0;
+	else if (device_is_free(device, &ignored) == RC_BUSY)
+		rc = RC_BUSY;
+	else if (device_link_tag(device, tag, sizeof tag))
+		rc = storage_tag_is_free(keeper, tag, &ignored);
+	if (rc == 0)
+		return 0;
+	if (rc != RC_BUSY)
+		return err_set(err, RC_STATE, "see blkid there, and that it is not mounted",
+			       "cannot tell whether %s is in use", device);
 	return err_set(err, RC_BUSY, "unmount it there, and take it out of /etc/fstab",
 		       "%s is mounted or in use", device);
 }

@@ -17,11 +17,16 @@ unsigned storage_guards(const struct keeper *keeper);
 /* Those that are block devices, or are missing and may be. Returns their number. */
 unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX]);
 
+/* The same, with those of the packages that it runs with. */
+unsigned storage_devices_with_bases(const struct keeper *keeper,
+				    const char *paths[CLUSTER_GUARDS_MAX]);
+
 /* S5: this node may have read them while another one wrote, and lockd keeps them open. Drop what it has cached of them,
  * and of those of the packages that it runs with. It may wait. */
 int storage_refresh(const struct keeper *keeper, struct err *err);
 
-/* Does the block device lie wholly on them? */
+/* Does the block device lie wholly on these disks, or on the guarded ones of the package? */
+int storage_lies_on(const char *path, const char *const *paths, unsigned count);
 int storage_is_guarded(const struct keeper *keeper, const char *path);
 
 /* RC_CONFIG: the device lies on a disk of another lock, and the package does not run with that lock's package. Its
@@ -42,8 +47,8 @@ void volumes_lock_free(const struct keeper *keeper, const char *group);
 /* Could another user rename the folder or file, or one above it? It need not exist, and a mount on it is not touched. */
 int file_system_is_exposed(const char *directory);
 
-/* RC_CONFIG: the end of a mount of this source with these options (or NULL) could not be proven. */
-int file_system_source_check(const struct keeper *keeper, const char *source, const char *options,
+/* source_name_check() and source_end_check(), for a name that need not exist yet. */
+int file_system_source_check(const struct keeper *keeper, const char *name, const char *options,
 			     struct err *err);
 
 /* RC_CONFIG: the agent Filesystem mounts by a path that another user could lead to /etc. */
@@ -84,6 +89,9 @@ int storage_guards_have(const struct keeper *keeper, const char *tag);
 /* RC_CONFIG: several disks of this node have the tag. */
 int storage_tag_check(const char *tag, struct err *err);
 
+/* RC_BUSY: the guarded device with the tag is in use, or else any that has it. Another code: that is not known. */
+int storage_tag_is_free(const struct keeper *keeper, const char *tag, struct err *err);
+
 /* RC_CONFIG: the name is a tag or udev's link for one, and the device at `path` does not have that tag. */
 int storage_bearer_check(const char *name, const char *path, struct err *err);
 
@@ -91,7 +99,7 @@ int storage_bearer_check(const char *name, const char *path, struct err *err);
 int storage_link_check(const struct keeper *keeper, const char *name, const char *path,
 		       struct err *err);
 
-/* RC_CONFIG: the device is not guarded, but has the UUID of one that is. */
+/* RC_CONFIG: the device is not guarded, but has the UUID of one that is, for this package or one that it runs with. */
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err);
 
 /* ---- marks ---- */

@@ -44,17 +44,28 @@ unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_
 	return count;
 }
 
+unsigned storage_devices_with_bases(const struct keeper *keeper,
+				    const char *paths[CLUSTER_GUARDS_MAX])
+{
+	unsigned count = 0;
+
+	for (unsigned g = 0; g < keeper->conf->guards_count; g++)
+		if (package_runs_with(keeper->package, keeper->conf->guards[g].lock) &&
+		    (paths[count] = device_of(keeper->conf, g)))
+			count++;
+	return count;
+}
+
 int storage_refresh(const struct keeper *keeper, struct err *err)
 {
-	for (unsigned g = 0; g < keeper->conf->guards_count; g++) {
-		const char *device = device_of(keeper->conf, g);
+	const char *paths[CLUSTER_GUARDS_MAX];
+	const unsigned count = storage_devices_with_bases(keeper, paths);
 
-		/* What is mounted was refreshed before that. */
-		if (device && package_runs_with(keeper->package, keeper->conf->guards[g].lock) &&
-		    access(device, F_OK) == 0 && device_is_free(device, err) != RC_BUSY &&
-		    device_refresh(device, err))
+	/* What is mounted was refreshed before that. */
+	for (unsigned i = 0; i < count; i++)
+		if (access(paths[i], F_OK) == 0 && device_is_free(paths[i], err) != RC_BUSY &&
+		    device_refresh(paths[i], err))
 			return err->rc;
-	}
 	return 0;
 }
 
@@ -79,16 +90,21 @@ int storage_owner_check(const struct keeper *keeper, const char *path, struct er
 	return rc;
 }
 
-int storage_is_guarded(const struct keeper *keeper, const char *path)
+int storage_lies_on(const char *path, const char *const *paths, unsigned count)
 {
 	char number[DEVICE_NUMBER_BYTES], disks[CLUSTER_GUARDS_MAX][DEVICE_NUMBER_BYTES] = { "" };
-	const char *paths[CLUSTER_GUARDS_MAX];
-	const unsigned count = storage_devices(keeper, paths);
 	struct err ignored;
 
 	for (unsigned i = 0; i < count; i++)
 		device_number(paths[i], disks[i], &ignored);
 	return device_number(path, number, &ignored) == 0 && device_lies_on(number, disks, count);
+}
+
+int storage_is_guarded(const struct keeper *keeper, const char *path)
+{
+	const char *paths[CLUSTER_GUARDS_MAX];
+
+	return storage_lies_on(path, paths, storage_devices(keeper, paths));
 }
 
 static const char *mark_path(const struct keeper *keeper, const struct resource *resource,

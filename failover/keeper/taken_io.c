@@ -39,19 +39,22 @@ int taken_read(const struct keeper *keeper, const struct resource *resource, str
 	device = strsep(&rest, "\n");
 	taken->number = strsep(&device, " ");
 	taken->sequence = device ? strtoull(device, &device, 10) : 0;
-	taken->origin = device ? (uint32_t)strtoul(device, NULL, 10) : 0;
+	taken->origin = device ? (uint32_t)strtoul(device, &device, 10) : 0;
+	taken->is_fuse = device && strcmp(device, " fuse") == 0;
 	taken->source = strsep(&rest, "\n");
 	taken->point = rest;
 	return rest != NULL;
 }
 
 int taken_write(const struct keeper *keeper, const struct resource *resource, const char *number,
-		uint32_t origin, const char *source, const char *point, struct err *err)
+		const struct mounted *mounted, const char *source, const char *point,
+		struct err *err)
 {
 	char mark[3 * PATH_MAX];
 
-	snprintf(mark, sizeof mark, "%s %llu %u\n%s\n%s", number,
-		 number[0] ? (unsigned long long)device_sequence(number) : 0, origin, source,
+	snprintf(mark, sizeof mark, "%s %llu %u%s\n%s\n%s", number,
+		 number[0] ? (unsigned long long)device_sequence(number) : 0,
+		 mounted ? mounted->origin : 0, mounted && mounted->is_fuse ? " fuse" : "", source,
 		 point);
 	return storage_mark(keeper, resource, mark, err);
 }

@@ -18,7 +18,9 @@ struct taken {
 	const char *number; /* of the block device; "": the source is none */
 	uint64_t sequence;  /* of its disk; 0: unknown */
 	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
-	const char *source, *point;
+	int is_fuse;
+	const char *source; /* as the package names it: a node may go to another disk */
+	const char *point;
 	int has_no_folder;  /* the package has not mounted it; `point` is the device */
 	int is_device_only; /* no other mount on the point is the package's */
 	int has_copies;	    /* it has no device, and is not in memory */
@@ -27,8 +29,10 @@ struct taken {
 /* Returns whether there is a mark. The flags are the caller's, and stay. */
 int taken_read(const struct keeper *keeper, const struct resource *resource, struct taken *taken);
 
+/* `mounted` is NULL until the mount has been seen. */
 int taken_write(const struct keeper *keeper, const struct resource *resource, const char *number,
-		uint32_t origin, const char *source, const char *point, struct err *err);
+		const struct mounted *mounted, const char *source, const char *point,
+		struct err *err);
 
 /* RC_UNSUPPORTED: this real path lies in the mount of another package here, which the keeper's does not run with. */
 int taken_outer_check(const struct keeper *keeper, const char *point, struct err *err);

@@ -746,3 +746,28 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	run -1 on b env HOLDFAST_PACKAGED_SOCKET=/run/small/p.sock timeout 20 packaged
 	[[ $output == *'p.sock: No space left'* ]]
 }
+
+@test "S12: a dependant does not start on a copy of the disk that its base guards" {
+	cluster 2 --packages --shared db --shared other --watchdog 60
+	must a apply "\"text\":$(sed '/GUARDED_DISK other/d' "$NODES/cluster.conf" | jq -Rs .)"
+	dd if="$NODES/db.shared" of="$NODES/other.shared" bs=1M conv=notrunc,sparse
+	on a holdfast package add db --node a -- sleep 900
+	run ! on a holdfast package add web --node a --set dependency_name=d --set 'dependency_condition=db = up' --fs /dev/shared/other:/run/db
+	logged a 'is a copy of the guarded'
+}
+
+@test "S6: break-glass makes its key for the lock disk in force, whatever the times of files" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	eventually on a holdfast lock run x -- true
+	touch -c -d '+1 hour' "$NODES"/?/state/lockd-*
+	install -m 600 /dev/null second.disk
+	truncate -r "$NODES/lock.disk" second.disk
+	on a cmgetconf | sed "s|^CLUSTER_LOCK_LUN.*|CLUSTER_LOCK_LUN $PWD/second.disk|" | install -m 600 /dev/stdin new.conf
+	eventually on a cmapplyconf -f -C "$PWD/new.conf"
+	db_add
+	runs_on a
+	nodes stop b
+	nodes power off a
+	on b holdfast package break-glass -y db <<<a
+	writes b
+}

@@ -464,6 +464,8 @@ finds() {
 	await 'running*'
 	ask tell halted
 	eventually test -e "$T/store.unmounted"
+	call_kill
+	eventually call_waits
 	[[ $(ask read) == halting* ]]
 	touch "$T/store.go"
 	await 'halted none none ended*'
@@ -594,6 +596,16 @@ finds() {
 	[[ $(ask read) == halted*'no longer has that tag'* ]]
 }
 
+# mounts_one LINE...: though the start has led $link to the other twin
+mounts_one() {
+	inside ln -sf "$one" "$link"
+	PATH=$T:$PATH start "$@"
+	await '@(running|halted)*'
+	[ "$(inside findmnt -no SOURCE /run/twin)" = "$one" ]
+	[ "$(inside readlink "$link")" = "$other" ]
+	halt
+}
+
 @test "S12: the device that was checked is mounted, though a copy gets its link meanwhile" {
 	local one other first second link=/dev/disk/by-label/twin
 	twins
@@ -603,14 +615,6 @@ finds() {
 		'*) mountpoint -q /run/twin || exit 7 ;; esac'
 	inside mount --mkdir -t tmpfs -o mode=755 links /dev/disk
 	inside mkdir /dev/disk/by-label
-	mounts_one() {
-		inside ln -sf "$one" $link
-		PATH=$T:$PATH start "$@"
-		await '@(running|halted)*'
-		[ "$(inside findmnt -no SOURCE /run/twin)" = "$one" ]
-		[ "$(inside readlink $link)" = "$other" ]
-		halt
-	}
 	mounts_one "fs_name $link" 'fs_directory /run/twin'
 	mounts_one 'agent_name f' "agent_type ocf:$T/Filesystem" "agent_parameter device $link" 'agent_parameter directory /run/twin'
 	inside umount /dev/disk
@@ -687,8 +691,51 @@ finds() {
 		"python3 -Sc 'import os, signal; os.open(\"$one\", os.O_EXCL); os.mkdir(\"began\"); signal.pause()' & wait"
 	PATH=$T:$PATH start "fs_name $one" "fs_directory /run/$P"
 	eventually test -e "$T/began"
-	inside kill -KILL "$(inside pgrep -P "$(inside pgrep -oxf "holdfast-keeper $P")" -x holdfast-call)"
+	call_kill
 	await '@(running|halted)*'
 	[[ $(ask read) == running* ]]
+	exec {first}<&- {second}<&-
+}
+
+@test "S11: a disk whose link comes late is checked and freed as any other" {
+	local one other first second
+	twins
+	start 'fs_mount_retry_count 60' "fs_name /dev/shm/$P" "fs_directory /run/$P" 'fs_type ext4'
+	eventually logged 'is not there'
+	inside ln -s "$one" "/dev/shm/$P"
+	await 'running*'
+	inside mount --mkdir --bind "/run/$P" "/run/$P.export"
+	halt
+	run ! inside findmnt "$one"
+	exec {first}<&- {second}<&-
+}
+
+@test "S1: the agent Filesystem is not called without its device" {
+	script Filesystem
+	start 'agent_name f' "agent_type ocf:$T/Filesystem" 'agent_start_timeout 1' 'agent_parameter '{'device /dev/shm/absent',"directory /run/$P"}
+	await 'halted start here none ended*/dev/shm/absent: No such file*'
+	[ ! -e "$T/trace" ]
+}
+
+@test "S12: a probe sees the mounted disk beside its copy" {
+	local one other first second disk
+	twins
+	for disk in "$one" "$other"; do
+		inside mount --mkdir "$disk" /run/hand
+		finds 'is mounted' "fs_name UUID=$(blkid -p -o value -s UUID "$one")" "fs_directory /run/$P"
+		inside umount /run/hand
+	done
+	exec {first}<&- {second}<&-
+}
+
+@test "S12: a start follows any link once, also for a script of Heartbeat 1" {
+	local one other first second link=/dev/shm/$P
+	twins
+	script fsck "ln -sf $other $link"
+	script Filesystem 'case $3 in start) ./fsck && mount $1 $2 ;; stop) umount $2 ;;' \
+		'*) mountpoint -q $2 && echo running || echo stopped ;; esac'
+	inside install -Dt /etc/ha.d/resource.d "$T/Filesystem"
+	mounts_one "fs_name $link" 'fs_directory /run/twin'
+	mounts_one 'agent_name f' 'agent_type heartbeat:Filesystem' "agent_parameter a $link" 'agent_parameter b /run/twin'
 	exec {first}<&- {second}<&-
 }

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * source_io.c - from the name of what is to be mounted to a checked device; see source_io.h.
+ */
+#include "failover/keeper/source_io.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "failover/client/device_name_io.h"
+#include "failover/keeper/storage.h"
+#include "failover/mount_options_wire.h"
+#include "host/clock.h"
+#include "host/trust.h"
+
+int source_is_path(const char *name)
+{
+	return name[0] == '/' && name[1] != '/';
+}
+
+/* S12: a link or a tag may lead to a copy at any time. So a start follows it once, and then checks and mounts that node.
+ * A path must be there, or a disk could come after the checks. Any other source stays as it is. */
+int source_resolve(const struct keeper *keeper, const char *name, char source[PATH_MAX],
+		   struct err *err)
+{
+	char node[PATH_MAX];
+	struct stat found;
+
+	snprintf(source, PATH_MAX, "%s", name);
+	if (device_name_is_tag(name) && storage_tag_find(keeper, name, source, err))
+		return err->rc;
+	if (!source_is_path(source))
+		return 0;
+	if (!realpath(source, node) || stat(node, &found))
+		return err_set(err, RC_CONFIG, "check that name, and name its volume group with vg",
+			       "%s: %s", name, strerror(errno));
+	if (S_ISBLK(found.st_mode))
+		snprintf(source, PATH_MAX, "%s", node);
+	return 0;
+}
+
+void source_await(const char *name, int64_t ms)
+{
+	enum { AGAIN_MS = 20 };
+	const mono_t until = mono_add_ms(clock_now(), ms);
+	struct err ignored;
+
+	for (int is_first = 1; source_is_path(name) && mono_before(clock_now(), until);
+	     is_first = 0) {
+		if (trust_mount_check(name, &ignored) || access(name, F_OK) == 0)
+			return;
+		if (is_first)
+			keeper_say("%s: is not there, and is waited for", name);
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+}
+
+/* S12: packaged must take the tag for the same disk, when it looks for one disk in two packages. */
+int source_tag_check(const struct keeper *keeper, const char *name, const char *source,
+		     struct err *err)
+{
+	char linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
+
+	if (!device_name_is_tag(name))
+		return storage_link_check(keeper, name, source, err);
+	if (storage_is_guarded(keeper, source))
+		return 0;
+	if (storage_tag_check(name, err) || device_number(source, found, err))
+		return err->rc;
+	if (device_tags_are_guarded(keeper->package, keeper->conf))
+		return err_set(err, RC_CONFIG, "guard that disk too, or name it below /dev",
+			       "%.200s: is %.200s, which is no guarded disk of the package", name,
+			       source);
+	if (!device_name_number(name, linked) || strcmp(linked, found) != 0)
+		return err_set(
+			err, RC_CONFIG, "run udevadm trigger on that device",
+			"%.200s: is %.200s, but udev's link below /dev/disk does not lead there",
+			name, source);
+	return 0;
+}
+
+int source_identity_check(const struct keeper *keeper, const char *name, const char *source,
+			  struct err *err)
+{
+	if (storage_owner_check(keeper, source, err) || storage_copy_check(keeper, source, err))
+		return err->rc;
+	return source_tag_check(keeper, name, source, err);
+}
+
+/* S12: packaged follows only names below /dev when it looks for one disk in two packages. */
+int source_name_check(const struct keeper *keeper, const char *name, struct err *err)
+{
+	char path[PATH_MAX];
+	struct stat found;
+
+	/* A keeper works in the root folder. */
+	snprintf(path, sizeof path, "/%s", name);
+	if (strncmp(name, "/dev/", 5) == 0 || stat(path, &found) || !S_ISBLK(found.st_mode) ||
+	    storage_is_guarded(keeper, path))
+		return 0;
+	return err_set(err, RC_CONFIG, "name it below /dev, as /dev/disk/by-id has it",
+		       "%.200s: is a disk, and under this name another package could have it too",
+		       name);
+}
+
+/* S11: a loop device that mount(8) makes has no name here, so the stop could not find all its mounts. */
+int source_end_check(const struct keeper *keeper, const char *source, const char *options,
+		     struct err *err)
+{
+	const char *words = options ?: "";
+	struct stat found;
+
+	if (!options_are_read_only(words) &&
+	    (options_have(words, "loop") || strstr(words, "loop=") || strstr(words, "offset=") ||
+	     strstr(words, "sizelimit=") ||
+	     (!options_bind(words) && source[0] == '/' && stat(source, &found) == 0 &&
+	      S_ISREG(found.st_mode))))
+		return err_set(err, RC_CONFIG, "mount a block device directly, or mount it with ro",
+			       "%.200s: would be mounted through a loop device, whose end cannot "
+			       "be proven",
+			       source);
+	return storage_whole_check(keeper, source, options, err);
+}
