@@ -45,12 +45,17 @@ static const char *agent_file(const char *type)
 	return (strrchr(type, '/') ?: strrchr(type, ':')) + 1;
 }
 
+static const char *if_same(const char *a, const char *b)
+{
+	return a && b && strcmp(a, b) == 0 ? a : NULL;
+}
+
 /* An OCF agent names its files after its instance. */
 static int agents_clash(const struct resource *a, const struct resource *b)
 {
 	const char *of_a = a->agent.type, *of_b = b->agent.type;
 
-	return of_a && of_b && *of_a == 'o' && *of_b == 'o' && strcmp(a->name, b->name) == 0 &&
+	return of_a && of_b && *of_a == 'o' && *of_b == 'o' && if_same(a->name, b->name) &&
 	       strcmp(agent_file(of_a), agent_file(of_b)) == 0;
 }
 
@@ -165,11 +170,6 @@ static const char *volume_group_of(const struct resource *r)
 					     ?: package_agent_setting(r, "LVM-activate", "vgname");
 
 	return name ? without_dev(name) : NULL;
-}
-
-static const char *if_same(const char *a, const char *b)
-{
-	return a && b && strcmp(a, b) == 0 ? a : NULL;
 }
 
 /* Two volumes of one group are apart. */

@@ -165,6 +165,27 @@ int mounted_find(const char *number, char *point, size_t size)
 	return is_found;
 }
 
+int mounted_has_namesake(const char *point)
+{
+	FILE *file = fopen("/proc/self/mountinfo", "re");
+	char own[1024] = "", other[1024];
+	struct row row = { 0 };
+	int is_found = 0;
+
+	if (!file)
+		return 0;
+	for (const char *at; (at = row_next(file, &row));)
+		if (strcmp(at, point) == 0 && sscanf(row.rest, " - %*s %1023s", own) != 1)
+			own[0] = '\0';
+	rewind(file);
+	while (own[0] && !is_found && row_next(file, &row))
+		is_found = sscanf(row.rest, " - %*s %1023s", other) == 1 && strstr(other, own) &&
+			   strcmp(other, own) != 0;
+	free(row.line);
+	fclose(file);
+	return is_found;
+}
+
 int mounted_thaw(int folder)
 {
 	const int fd = openat(folder, ".", O_RDONLY | O_CLOEXEC);

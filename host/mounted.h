@@ -37,6 +37,9 @@ const struct mounted *mounted_visible(const char *point, const struct mounted *s
 /* The first folder on which this block device is mounted. Returns 0 if there is none. */
 int mounted_find(const char *number, char *point, size_t size);
 
+/* Is the source of the topmost mount there a part of another mount's source, as /dev/sdb1 is of /dev/sdb10? */
+int mounted_has_namesake(const char *point);
+
 /* Undo fsfreeze(8) on the file system of this folder, which may be O_PATH. Returns whether it has. It waits if the disk hangs. */
 int mounted_thaw(int folder);
 

@@ -289,6 +289,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	if ((it->call == CALL_START || it->call == CALL_PROMOTE) && !keeper->order.is_by_hand)
 		launch_under_lease();
 	rc = driver_call(keeper, resource, it, err);
+	if (rc == 0 && it->call == CALL_STOP)
+		rc = optional(driver_of(resource)->stop_drain, keeper, resource, err);
 	if (rc == 0 && it->call == CALL_STOP && driver_of(resource) == &script_driver)
 		remains_tell(keeper, item);
 	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL)) {

@@ -353,12 +353,25 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 }
 
 /* An unmount of FUSE does not wait for the daemon, which may write back only then. The keeper ends this at the deadline. */
-static void daemon_await(const struct keeper *keeper, const struct resource *resource)
+int file_system_fuse_end(const struct keeper *keeper, const struct resource *resource,
+			 struct err *err)
 {
 	char group[GROUP_NAME_BYTES];
+	struct taken taken = { 0 };
 
+	if (!taken_read(keeper, resource, &taken) || !taken.fuse)
+		return 0;
+	/* Its device leads to no mount, and is free only after the daemon. */
+	if (taken.fuse == FUSE_ANONYMOUS) {
+		taken.number = taken.source = "";
+		taken.sequence = 0;
+		taken.has_copies = 1;
+	}
+	if (taken_end(keeper, &taken, err))
+		return err->rc;
 	group_derive(keeper->group, item_of(keeper, resource), 1, group);
 	program_await_end(group, 0, MONO_NEVER);
+	return 0;
 }
 
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
@@ -388,10 +401,8 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 			   "the package may still write there",
 			   taken.point);
 	}
-	if (taken_end(keeper, &taken, err))
+	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, &taken, err))
 		return err->rc;
-	if (taken.is_fuse || (own && own->is_fuse))
-		daemon_await(keeper, resource);
 	storage_unmark(keeper, resource);
 	return 0;
 }
@@ -455,7 +466,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	/* Its start must mount the device that was checked. */
 	if (!device_name_is_tag(device))
 		environment_set("OCF_RESKEY_device", "%s", source);
-	return is_device ? taken_write(keeper, resource, number, NULL, device, point, err) : 0;
+	return taken_write(keeper, resource, is_device ? number : "", NULL, device, point, err);
 }
 
 int file_system_agent_check(const struct keeper *keeper, const struct resource *resource,
@@ -467,7 +478,8 @@ int file_system_agent_check(const struct keeper *keeper, const struct resource *
 				     ? taken_look(keeper, resource, &taken, stack)
 				     : 0;
 
-	return count ? top_check(&taken, stack, count, err) : 0;
+	/* A server that is away for a while is for the agent to judge. */
+	return count && taken.number[0] ? top_check(&taken, stack, count, err) : 0;
 }
 
 int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource)
@@ -477,16 +489,35 @@ int file_system_agent_is_mounted(const struct keeper *keeper, const struct resou
 	struct err ignored;
 	const size_t count = taken_look(keeper, resource, &taken, stack);
 
-	return count && top_check(&taken, stack, count, &ignored) == 0;
+	return count && taken.number[0] && top_check(&taken, stack, count, &ignored) == 0;
 }
 
 int file_system_agent_end(const struct keeper *keeper, const struct resource *resource,
 			  struct err *err)
 {
 	struct taken taken = { .is_device_only = 1 };
+	const char *type = package_agent_setting(resource, "Filesystem", "fstype");
 
-	if (taken_read(keeper, resource, &taken) && taken_end(keeper, &taken, err))
+	if (!taken_read(keeper, resource, &taken))
+		return 0;
+	taken.has_copies = !taken.number[0] && !is_in_memory(type, taken.source);
+	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, &taken, err))
 		return err->rc;
 	storage_unmark(keeper, resource);
 	return 0;
+}
+
+int file_system_agent_stop_begin(const struct keeper *keeper, const struct resource *resource,
+				 struct err *err)
+{
+	struct taken taken = { 0 };
+
+	file_system_agent_check(keeper, resource, err); /* for the mark's sake */
+	if (!taken_read(keeper, resource, &taken) || !taken.number[0] ||
+	    !mounted_has_namesake(taken.point))
+		return 0;
+	keeper_say("%s: is unmounted before the agent's stop, which could take another device for "
+		   "its own",
+		   taken.point);
+	return file_system_agent_end(keeper, resource, err);
 }

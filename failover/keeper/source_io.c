@@ -21,6 +21,13 @@ int source_is_path(const char *name)
 	return name[0] == '/' && name[1] != '/';
 }
 
+/* A union of FUSE has a list or a pattern of folders for its source. */
+static int must_exist(const char *name)
+{
+	return source_is_path(name) && (strncmp(name, "/dev/", 5) == 0 || !strpbrk(name, ":=*?[") ||
+					access(name, F_OK) == 0);
+}
+
 /* S12: a link or a tag may lead to a copy at any time. So a start follows it once, and then checks and mounts that node.
  * A path must be there, or a disk could come after the checks. Any other source stays as it is. */
 int source_resolve(const struct keeper *keeper, const char *name, char source[PATH_MAX],
@@ -32,7 +39,7 @@ int source_resolve(const struct keeper *keeper, const char *name, char source[PA
 	snprintf(source, PATH_MAX, "%s", name);
 	if (device_name_is_tag(name) && storage_tag_find(keeper, name, source, err))
 		return err->rc;
-	if (!source_is_path(source))
+	if (!must_exist(source))
 		return 0;
 	if (!realpath(source, node) || stat(node, &found))
 		return err_set(err, RC_CONFIG, "check that name, and name its volume group with vg",
@@ -48,8 +55,7 @@ void source_await(const char *name, int64_t ms)
 	const mono_t until = mono_add_ms(clock_now(), ms);
 	struct err ignored;
 
-	for (int is_first = 1; source_is_path(name) && mono_before(clock_now(), until);
-	     is_first = 0) {
+	for (int is_first = 1; must_exist(name) && mono_before(clock_now(), until); is_first = 0) {
 		if (trust_mount_check(name, &ignored) || access(name, F_OK) == 0)
 			return;
 		if (is_first)
@@ -110,9 +116,13 @@ int source_name_check(const struct keeper *keeper, const char *name, struct err 
 int source_end_check(const struct keeper *keeper, const char *source, const char *options,
 		     struct err *err)
 {
-	const char *words = options ?: "";
+	const char *words = options ?: "", *inner = strstr(source, "#/");
 	struct stat found;
 
+	if (inner && stat(inner + 1, &found) == 0 &&
+	    (S_ISBLK(found.st_mode) || S_ISREG(found.st_mode)))
+		return err_set(err, RC_CONFIG, "name it alone, with the type fuse.HELPER",
+			       "%.200s: hides a disk or an image behind its helper", source);
 	if (!options_are_read_only(words) &&
 	    (options_have(words, "loop") || strstr(words, "loop=") || strstr(words, "offset=") ||
 	     strstr(words, "sizelimit=") ||

@@ -55,14 +55,21 @@ int file_system_source_check(const struct keeper *keeper, const char *name, cons
 int file_system_agent_validate(const struct resource *resource, struct err *err);
 
 /* S11: the agent Filesystem unmounts in one mount namespace. So its device must be free and is marked before its start, and
- * after its stop all other mounts of that device are ended. For other agents both do nothing.
+ * after its stop all other mounts of that device are ended; without a device, those on the same path.
+ * For other agents both do nothing.
  * The first also makes its bare directory immutable.
  * RC_UNSUPPORTED: something else is mounted on its directory or inside it. */
 resource_call file_system_agent_take, file_system_agent_end;
 
+/* If the resource has mounted FUSE: end its mounts, and wait until its control group is empty. Not from inside that group. */
+resource_call file_system_fuse_end;
+
 /* S12: the agent takes any mount on its directory for its own. This tells. If the admin has mounted the device again under
  * another number, the mark follows. */
 resource_call file_system_agent_check;
+
+/* The agent of resource-agents 4.12 stops vg-data2 with vg-data, and kills its users. Then this unmounts for it. */
+resource_call file_system_agent_stop_begin;
 
 /* Does the kernel show the device that was taken for the agent, mounted on top at its directory? */
 int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource);

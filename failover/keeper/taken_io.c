@@ -40,7 +40,7 @@ int taken_read(const struct keeper *keeper, const struct resource *resource, str
 	taken->number = strsep(&device, " ");
 	taken->sequence = device ? strtoull(device, &device, 10) : 0;
 	taken->origin = device ? (uint32_t)strtoul(device, &device, 10) : 0;
-	taken->is_fuse = device && strcmp(device, " fuse") == 0;
+	taken->fuse = device ? strtoul(device, NULL, 10) : NO_FUSE;
 	taken->source = strsep(&rest, "\n");
 	taken->point = rest;
 	return rest != NULL;
@@ -51,11 +51,13 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 		struct err *err)
 {
 	char mark[3 * PATH_MAX];
+	int fuse = NO_FUSE;
 
-	snprintf(mark, sizeof mark, "%s %llu %u%s\n%s\n%s", number,
+	if (mounted && mounted->is_fuse)
+		fuse = mounted_is_of(mounted, number) ? FUSE_OF_DEVICE : FUSE_ANONYMOUS;
+	snprintf(mark, sizeof mark, "%s %llu %u %d\n%s\n%s", number,
 		 number[0] ? (unsigned long long)device_sequence(number) : 0,
-		 mounted ? mounted->origin : 0, mounted && mounted->is_fuse ? " fuse" : "", source,
-		 point);
+		 mounted ? mounted->origin : 0, fuse, source, point);
 	return storage_mark(keeper, resource, mark, err);
 }
 

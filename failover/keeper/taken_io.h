@@ -18,7 +18,11 @@ struct taken {
 	const char *number; /* of the block device; "": the source is none */
 	uint64_t sequence;  /* of its disk; 0: unknown */
 	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
-	int is_fuse;
+	enum {
+		NO_FUSE,
+		FUSE_OF_DEVICE,
+		FUSE_ANONYMOUS
+	} fuse;		    /* the last shows no device, though its daemon may have one */
 	const char *source; /* as the package names it: a node may go to another disk */
 	const char *point;
 	int has_no_folder;  /* the package has not mounted it; `point` is the device */

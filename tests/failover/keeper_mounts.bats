@@ -739,3 +739,50 @@ mounts_one() {
 	mounts_one 'agent_name f' 'agent_type heartbeat:Filesystem' "agent_parameter a $link" 'agent_parameter b /run/twin'
 	exec {first}<&- {second}<&-
 }
+
+@test "S11: a bind mount of the agent Filesystem ends in other namespaces too" {
+	mkdir "$T/data"
+	script Filesystem "case \$1 in start) mount --bind data /run/$P ;; stop) umount /run/$P ;; *) mountpoint -q /run/$P || exit 7 ;; esac"
+	start 'agent_name f' "agent_type ocf:$T/Filesystem" "agent_parameter device $T/data" "agent_parameter directory /run/$P"
+	await 'running*'
+	inside setsid -f unshare --mount sleep 1081 &>/dev/null
+	eventually pid_of 'sleep 1081'
+	halt
+	run ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep ' /run/$P '"
+}
+
+@test "a daemon of FUSE on a disk writes back, though its mount has a user in another namespace" {
+	local one other first second
+	[[ -e /dev/fuse && $(command -v fuse2fs) ]] || skip "needs FUSE and fuse2fs"
+	twins
+	script Filesystem "case \$1 in start) fuse2fs $one /run/$P ;; stop) umount /run/$P ;; *) mountpoint -q /run/$P || exit 7 ;; esac"
+	keeps() {
+		start "${@:2}"
+		await 'running*'
+		inside setsid -f unshare --mount env -C "/run/$P" sleep 1082 &>/dev/null
+		eventually pid_of 'sleep 1082'
+		inside mkdir "/run/$P/$1"
+		halt
+		debugfs -R ls "$one" | grep "$1"
+	}
+	keeps ours "fs_name $one" "fs_directory /run/$P" 'fs_type fuse.fuse2fs'
+	keeps agents 'agent_name f' "agent_type ocf:$T/Filesystem" "agent_parameter device $one" "agent_parameter directory /run/$P"
+	run -1 validate "fs_name \"fuse2fs#$one\"" "fs_directory /run/$P" 'fs_type fuse'
+	[[ $output == *'behind its helper'* ]]
+	validate 'fs_name /srv/a:/srv/b' "fs_directory /run/$P" 'fs_type fuse.mergerfs'
+	exec {first}<&- {second}<&-
+}
+
+@test "the stop of the agent Filesystem spares a mount whose source begins like its own" {
+	local one other first second
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	twins
+	inside cp -a "$one" /dev/shm/vg-data
+	inside cp -a "$other" /dev/shm/vg-data2
+	inside mount --mkdir /dev/shm/vg-data2 /run/second
+	start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter '{'device /dev/shm/vg-data',"directory /run/$P",'fstype ext4'}
+	await 'running*'
+	halt
+	inside umount /run/second
+	exec {first}<&- {second}<&-
+}
