@@ -11,7 +11,7 @@
 #include "failover/keeper/storage.h"
 #include "host/device.h"
 
-enum { BLKID_NOTHING = 2, UUID_BYTES = 160, LIST_BYTES = 8192 };
+enum { BLKID_NOTHING = 2, UUID_BYTES = 160, TAG_BYTES = UUID_BYTES + 16, LIST_BYTES = 8192 };
 
 /* Without its cache, which may be older than the disk. It is no fault if nothing is found. */
 static int blkid_ask(const char *output, const char *match, const char *path, char *out,
@@ -187,9 +187,53 @@ int storage_link_check(const struct keeper *keeper, const char *name, const char
 	return strcmp(linked, found) == 0 ? 0 : ambiguous(tag, path, search.found, err);
 }
 
+/* The device's value of `key`, behind `head`; "": it has none. */
+static int tag_read(const char *path, const char *key, const char *head, char tag[TAG_BYTES],
+		    struct err *err)
+{
+	char match[32], value[UUID_BYTES] = "";
+
+	snprintf(match, sizeof match, "--match-tag=%s", key);
+	if (blkid_ask("value", match, path, value, sizeof value, err))
+		return err->rc;
+	snprintf(tag, TAG_BYTES, "%s%.*s", value[0] ? head : "", (int)strcspn(value, "\n"), value);
+	return 0;
+}
+
+static int member_check(const char *path, const char *key, const char *head, struct err *err)
+{
+	char tag[TAG_BYTES];
+
+	if (tag_read(path, key, head, tag, err))
+		return err->rc;
+	if (!tag[0] || storage_tag_check(tag, err) == 0)
+		return 0;
+	snprintf(err->next, sizeof err->next,
+		 "its file system could take either; hide the copy from this node");
+	return err->rc;
+}
+
+/* e2fsck finds a journal by its UUID, and btrfs takes the device that was scanned last. */
+int storage_members_check(const char *path, struct err *err)
+{
+	char tag[TAG_BYTES], list[LIST_BYTES] = "", *rest = list, number[DEVICE_NUMBER_BYTES];
+	struct err ignored;
+
+	if (device_number(path, number, &ignored) || superblock_names_more(path) == 0)
+		return 0;
+	if (member_check(path, "EXT_JOURNAL", "UUID=", err) ||
+	    tag_read(path, "UUID", "UUID=", tag, err) ||
+	    (tag[0] && bearers_list(tag, NULL, list, sizeof list, err)))
+		return err->rc;
+	for (const char *member; (member = bearer_next(&rest));)
+		if (member_check(member, "UUID_SUB", "UUID_SUB=", err))
+			return err->rc;
+	return 0;
+}
+
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err)
 {
-	char number[DEVICE_NUMBER_BYTES], uuid[UUID_BYTES] = "", tag[UUID_BYTES + 8];
+	char number[DEVICE_NUMBER_BYTES], tag[TAG_BYTES];
 	struct search search = { .tag = tag, .err = err };
 	struct err ignored;
 	const char *paths[CLUSTER_GUARDS_MAX];
@@ -197,11 +241,10 @@ int storage_copy_check(const struct keeper *keeper, const char *path, struct err
 
 	if (!count || device_number(path, number, &ignored) || storage_lies_on(path, paths, count))
 		return 0;
-	if (blkid_ask("value", "--match-tag=UUID", path, uuid, sizeof uuid, err))
+	if (tag_read(path, "UUID", "UUID=", tag, err))
 		return err->rc;
-	if (!uuid[0])
+	if (!tag[0])
 		return 0;
-	snprintf(tag, sizeof tag, "UUID=%.*s", (int)strcspn(uuid, "\n"), uuid);
 	if (disks_search(paths, count, &search) || !search.found[0])
 		return search.rc;
 	return err_set(err, RC_CONFIG, "name the guarded disk, or give the copy a UUID of its own",

@@ -91,7 +91,8 @@ int source_tag_check(const struct keeper *keeper, const char *name, const char *
 int source_identity_check(const struct keeper *keeper, const char *name, const char *source,
 			  struct err *err)
 {
-	if (storage_owner_check(keeper, source, err) || storage_copy_check(keeper, source, err))
+	if (storage_owner_check(keeper, source, err) || storage_copy_check(keeper, source, err) ||
+	    storage_members_check(source, err))
 		return err->rc;
 	return source_tag_check(keeper, name, source, err);
 }

@@ -38,6 +38,9 @@ int storage_owner_check(const struct keeper *keeper, const char *path, struct er
 int storage_whole_check(const struct keeper *keeper, const char *path, const char *options,
 			struct err *err);
 
+/* Has the file system on this device others too? 0, 1 or -errno (superblock_io.c). */
+int superblock_names_more(const char *path);
+
 /* Wait up to 25 s until no LVM command has the lock of this group. They get SIGINT after 5 s and SIGKILL after 20 s;
  * sooner once the lease has ended (volumes_lock_io.c). */
 void volumes_lock_free(const struct keeper *keeper, const char *group);
@@ -105,6 +108,9 @@ int storage_bearer_check(const char *name, const char *path, struct err *err);
 /* RC_CONFIG: the name is udev's link for a tag, and `path`, where it has led, may be a copy. */
 int storage_link_check(const struct keeper *keeper, const char *name, const char *path,
 		       struct err *err);
+
+/* RC_CONFIG: the file system has several devices, and this node sees two of its journal, or of a device of a btrfs. */
+int storage_members_check(const char *path, struct err *err);
 
 /* RC_CONFIG: the device is not guarded, but has the UUID of one that is, for this package or one that it runs with. */
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err);

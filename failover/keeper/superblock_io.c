@@ -36,7 +36,7 @@ static uint64_t field_read(int fd, off_t at, size_t bytes, int *error)
 }
 
 /* Returns 1, 0, or -errno. */
-static int superblock_names_more(const char *path)
+int superblock_names_more(const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 	int has_more, error = 0;

@@ -786,3 +786,37 @@ mounts_one() {
 	inside umount /run/second
 	exec {first}<&- {second}<&-
 }
+
+@test "S12: nothing starts while a copy of its journal is there, not by the agent either" {
+	local one other first second data third
+	twins
+	mke2fs -qF -b 1024 -O journal_dev "$one"
+	truncate -s 4M "$T/data"
+	data=$(losetup --find --show "$T/data")
+	exec {third}<"$data"
+	losetup --detach "$data"
+	mkfs.ext4 -q -b 1024 -J "device=$one" "$data"
+	start "fs_name $data" "fs_directory /run/$P"
+	await 'running*'
+	halt
+	dd if="$one" of="$other" conv=fsync
+	start "fs_name $data" "fs_directory /run/$P"
+	await 'halted start*ended*hide the copy*'
+	script Filesystem 'exit 7'
+	start 'agent_name f' "agent_type ocf:$T/Filesystem" "agent_parameter device $data" "agent_parameter directory /run/$P"
+	await 'halted start*hide the copy*'
+	exec {first}<&- {second}<&- {third}<&-
+}
+
+@test "a start that is made again spares the daemon of a finished mount" {
+	local one other first second
+	[[ -e /dev/fuse && $(command -v fuse2fs) ]] || skip "needs FUSE and fuse2fs"
+	twins
+	script mount '/bin/mount "$@" && exec sleep 1083'
+	PATH=$T:$PATH start "fs_name $one" "fs_directory /run/$P" 'fs_type fuse.fuse2fs'
+	eventually pid_of 'sleep 1083'
+	call_kill
+	await 'running*'
+	inside mkdir "/run/$P/x"
+	exec {first}<&- {second}<&-
+}
