@@ -178,7 +178,7 @@ int mounted_has_namesake(const char *point)
 		if (strcmp(at, point) == 0 && sscanf(row.rest, " - %*s %1023s", own) != 1)
 			own[0] = '\0';
 	rewind(file);
-	while (own[0] && !is_found && row_next(file, &row))
+	while (own[0] == '/' && !is_found && row_next(file, &row))
 		is_found = sscanf(row.rest, " - %*s %1023s", other) == 1 && strstr(other, own) &&
 			   strcmp(other, own) != 0;
 	free(row.line);

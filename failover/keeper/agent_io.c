@@ -582,6 +582,8 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 	struct err ignored;
 	int status;
 
+	if (file_system_agent_stop_prepare(keeper, resource, err))
+		return RC_STATE;
 	agent_prepare(&agent, keeper, resource);
 	agent.limit_ms = resource->monitor_ms;
 	unreached_watch();
@@ -666,7 +668,7 @@ const struct resource_driver agent_driver = {
 	.start = agent_start,
 	.check = agent_check,
 	.stop = agent_stop,
-	.stop_begin = file_system_agent_stop_begin,
+	.stop_begin = file_system_agent_check, /* for the mark's sake */
 	.stop_force = remains_force,
 	.stop_hung = agent_stop_killed,
 	.stop_drain = file_system_fuse_end,

@@ -193,6 +193,7 @@ static int tag_read(const char *path, const char *key, const char *head, char ta
 {
 	char match[32], value[UUID_BYTES] = "";
 
+	tag[0] = '\0';
 	snprintf(match, sizeof match, "--match-tag=%s", key);
 	if (blkid_ask("value", match, path, value, sizeof value, err))
 		return err->rc;

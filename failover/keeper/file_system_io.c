@@ -15,6 +15,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -27,6 +28,7 @@
 #include "failover/keeper/taken_io.h"
 #include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
+#include "host/clock.h"
 #include "host/device.h"
 #include "host/mount_point.h"
 #include "host/mounted.h"
@@ -134,7 +136,7 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 	char number[DEVICE_NUMBER_BYTES];
 	struct err ignored;
 
-	if (count && !taken->origin && taken_is(taken, top))
+	if (count && (!taken->origin || (top->is_fuse && !taken->fuse)) && taken_is(taken, top))
 		taken_write(keeper, resource, taken->number, top, taken->source, taken->point,
 			    &ignored);
 	else if (count && !taken_is(taken, top) && is_renumbered(keeper, name, taken, top, number))
@@ -356,6 +358,7 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 int file_system_fuse_end(const struct keeper *keeper, const struct resource *resource,
 			 struct err *err)
 {
+	enum { QUIET_MS = 1000 };
 	char group[GROUP_NAME_BYTES];
 	struct taken taken = { 0 };
 
@@ -370,6 +373,11 @@ int file_system_fuse_end(const struct keeper *keeper, const struct resource *res
 	if (taken_end(keeper, &taken, err))
 		return err->rc;
 	group_derive(keeper->group, item_of(keeper, resource), 1, group);
+	if (program_await_end(group, 0, mono_add_ms(clock_now(), QUIET_MS)))
+		return 0;
+	keeper_say("%s: waits for its daemon of FUSE, which a mount on another path would keep",
+		   taken.point);
+	taken_copies_detach(&taken);
 	program_await_end(group, 0, MONO_NEVER);
 	return 0;
 }
@@ -507,17 +515,30 @@ int file_system_agent_end(const struct keeper *keeper, const struct resource *re
 	return 0;
 }
 
-int file_system_agent_stop_begin(const struct keeper *keeper, const struct resource *resource,
-				 struct err *err)
+int file_system_agent_stop_prepare(const struct keeper *keeper, const struct resource *resource,
+				   struct err *err)
 {
+	const char *directory = package_mount_point(resource), *point;
 	struct taken taken = { 0 };
+	char path[PATH_MAX];
 
-	file_system_agent_check(keeper, resource, err); /* for the mark's sake */
-	if (!taken_read(keeper, resource, &taken) || !taken.number[0] ||
-	    !mounted_has_namesake(taken.point))
+	if (!directory)
+		return 0;
+	if (taken_read(keeper, resource, &taken))
+		point = taken.number[0] ? taken.point : NULL;
+	else
+		point = resource_use(resource).device ? realpath(directory, path) : NULL;
+	if (!point || !mounted_has_namesake(point))
 		return 0;
 	keeper_say("%s: is unmounted before the agent's stop, which could take another device for "
 		   "its own",
-		   taken.point);
-	return file_system_agent_end(keeper, resource, err);
+		   point);
+	if (file_system_agent_end(keeper, resource, err))
+		return err->rc;
+	/* What was there before the start has no mark. */
+	while (mounted_has_namesake(point))
+		if (umount2(point, UMOUNT_NOFOLLOW))
+			return err_set(err, RC_STATE, "end its users, and unmount it", "%.200s: %s",
+				       point, strerror(errno));
+	return 0;
 }

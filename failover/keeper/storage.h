@@ -71,8 +71,9 @@ resource_call file_system_fuse_end;
  * another number, the mark follows. */
 resource_call file_system_agent_check;
 
-/* The agent of resource-agents 4.12 stops vg-data2 with vg-data, and kills its users. Then this unmounts for it. */
-resource_call file_system_agent_stop_begin;
+/* The agent of resource-agents 4.12 stops vg-data2 with vg-data, and kills its users. Then this unmounts for it.
+ * If that fails, the agent must not be asked. */
+resource_call file_system_agent_stop_prepare;
 
 /* Does the kernel show the device that was taken for the agent, mounted on top at its directory? */
 int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource);

@@ -99,7 +99,7 @@ int taken_may_be_used(const struct taken *taken)
 		return device_is_free(taken->source, &ignored) == RC_BUSY;
 	if (!taken->number[0] || device_is_gone(taken->number, taken->sequence))
 		return 0;
-	return device_node(taken->number, node) != 0 || device_is_free(node, &ignored) != 0;
+	return device_node(taken->number, node) != 0 || device_is_free(node, &ignored) == RC_BUSY;
 }
 
 /* S12: whoever mounts may follow a name to another disk than the one that was checked. FUSE and its like show no disk, and
@@ -166,8 +166,7 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 	return 1;
 }
 
-/* A user can keep a copy of the mount in a namespace that has no process. Returns 0 while it is too early to try. */
-static int copies_detach(const struct taken *taken)
+int taken_copies_detach(const struct taken *taken)
 {
 	struct mounted stack[MOUNTED_MAX];
 	int rc;
@@ -224,12 +223,12 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 								     : MOUNTS_COMING;
 		if (round + SUSPICIOUS_ROUNDS == rounds || round + DETACHED_ROUNDS == rounds)
 			mounts_searches_await();
-		if (search == MOUNTS_HIDDEN || (has_spared && copies_detach(taken))) {
+		if (search == MOUNTS_HIDDEN || (has_spared && taken_copies_detach(taken))) {
 			mounts_spare(NULL);
 			has_spared = 0;
 		}
 		if (round + DETACHED_ROUNDS == rounds)
-			copies_detach(taken);
+			taken_copies_detach(taken);
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
 	return 0;

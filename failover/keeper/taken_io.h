@@ -12,17 +12,16 @@
 #include "failover/keeper/keeper.h"
 #include "host/mounted.h"
 
+/* An anonymous one shows no device, though its daemon may have one. */
+enum taken_fuse { NO_FUSE, FUSE_OF_DEVICE, FUSE_ANONYMOUS };
+
 /* The mark. A file system that has failed may not even tell where its directory is. */
 struct taken {
 	char text[PATH_MAX];
 	const char *number; /* of the block device; "": the source is none */
 	uint64_t sequence;  /* of its disk; 0: unknown */
 	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
-	enum {
-		NO_FUSE,
-		FUSE_OF_DEVICE,
-		FUSE_ANONYMOUS
-	} fuse;		    /* the last shows no device, though its daemon may have one */
+	enum taken_fuse fuse;
 	const char *source; /* as the package names it: a node may go to another disk */
 	const char *point;
 	int has_no_folder;  /* the package has not mounted it; `point` is the device */
@@ -53,5 +52,8 @@ const struct mounted *taken_find(const struct taken *taken, const struct mounted
 
 /* End all its mounts and their users, the mildest way first. RC_BUSY: it stays in use. */
 int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err);
+
+/* A user can keep a copy of the mount in a namespace that has no process. Returns 0 while it is too early to try. */
+int taken_copies_detach(const struct taken *taken);
 
 #endif

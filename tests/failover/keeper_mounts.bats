@@ -751,7 +751,7 @@ mounts_one() {
 	run ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep ' /run/$P '"
 }
 
-@test "a daemon of FUSE on a disk writes back, though its mount has a user in another namespace" {
+@test "a daemon of FUSE on a disk writes back, though other namespaces have its mount, with a user or without processes" {
 	local one other first second
 	[[ -e /dev/fuse && $(command -v fuse2fs) ]] || skip "needs FUSE and fuse2fs"
 	twins
@@ -761,8 +761,11 @@ mounts_one() {
 		await 'running*'
 		inside setsid -f unshare --mount env -C "/run/$P" sleep 1082 &>/dev/null
 		eventually pid_of 'sleep 1082'
+		inside setsid -f unshare --mount sh -c 'exec nsenter --mount=/proc/1/ns/mnt sleep 1084 7</proc/self/ns/mnt' &>/dev/null
+		eventually pid_of 'sleep 1084'
 		inside mkdir "/run/$P/$1"
 		halt
+		inside kill "$(pid_of 'sleep 1084')"
 		debugfs -R ls "$one" | grep "$1"
 	}
 	keeps ours "fs_name $one" "fs_directory /run/$P" 'fs_type fuse.fuse2fs'
@@ -780,6 +783,7 @@ mounts_one() {
 	inside cp -a "$one" /dev/shm/vg-data
 	inside cp -a "$other" /dev/shm/vg-data2
 	inside mount --mkdir /dev/shm/vg-data2 /run/second
+	inside mount --mkdir /dev/shm/vg-data "/run/$P"
 	start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter '{'device /dev/shm/vg-data',"directory /run/$P",'fstype ext4'}
 	await 'running*'
 	halt
