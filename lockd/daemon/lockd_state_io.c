@@ -305,9 +305,11 @@ static const char *served_path(const struct lockd *lockd, char path[PATH_MAX])
 uint64_t lockd_state_cluster(const struct lockd *lockd)
 {
 	char path[PATH_MAX], bytes[sizeof(uint64_t) + 1];
+	struct err ignored;
 	uint64_t id = 0;
 
-	if (file_read(served_path(lockd, path), bytes, sizeof bytes) == sizeof id)
+	if (!is_exposed(served_path(lockd, path), &ignored) &&
+	    file_read(path, bytes, sizeof bytes) == sizeof id)
 		memcpy(&id, bytes, sizeof id);
 	return id;
 }
@@ -446,6 +448,7 @@ int lockd_state_open(struct lockd *lockd, struct err *err)
 {
 	struct lockd_state *state = calloc(1, sizeof *state);
 	uint8_t machine[MACHINE_BYTES];
+	char path[PATH_MAX];
 	int rc;
 
 	if (!state)
@@ -463,7 +466,7 @@ int lockd_state_open(struct lockd *lockd, struct err *err)
 		 "%s/lockd-%016" PRIx64 "-%u.decisions", lockd->options.state_dir,
 		 lockd->super.head.cluster, lockd->options.node);
 	if (is_exposed(state->path, err) || is_exposed(state->decisions_path, err) ||
-	    is_exposed(state->survives_path, err))
+	    is_exposed(state->survives_path, err) || is_exposed(served_path(lockd, path), err))
 		return RC_CONFIG;
 	rc = lock_take(state, lockd, err);
 	for (unsigned d = 0; rc == 0 && d < lockd->disks_count; d++)
