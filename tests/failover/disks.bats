@@ -620,7 +620,8 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 }
 
 @test "a node that loses all storage stops its package, and waives the lock" {
-	cluster 2 --packages --shared db --lock tgtd --watchdog 60
+	# No block device: a blkid of another suite could read it, and the flush of the release would hang behind that.
+	cluster 2 --packages --guard --lock tgtd --watchdog 60
 	on a holdfast package add db --set disk_timeout=2 -- sleep 1000
 	nodes away lock a
 	nodes away data a
