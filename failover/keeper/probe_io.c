@@ -125,8 +125,9 @@ int probe_package(const struct keeper *keeper, struct err *err)
 	for (unsigned r = package_is_probed(package) ? package->resources_count : 0; r--;) {
 		const struct resource_use use = resource_use(&package->resources[r]);
 
-		if (use.device && (is_its_node || is_unique(use.device)))
-			rc = device_probe(keeper, use.device, err) ?: rc;
+		if (use.device && (is_its_node || is_unique(use.device)) &&
+		    device_probe(keeper, use.device, err))
+			rc = err->rc;
 		if (rc == RC_BUSY || (use.address && agent_address_probe(use.address, err)) ||
 		    (use.group && is_its_node && group_probe(&use, err)))
 			return err->rc;
