@@ -33,27 +33,31 @@ static const char *device_of(const struct cluster_conf *conf, unsigned g)
 	return stat(url, &found) != 0 || S_ISBLK(found.st_mode) ? url : NULL;
 }
 
-unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX])
+static unsigned devices_list(const struct keeper *keeper, int with_bases,
+			     const char *paths[CLUSTER_GUARDS_MAX])
 {
 	unsigned count = 0;
 
-	for (unsigned g = 0; g < keeper->conf->guards_count; g++)
-		if (strcmp(keeper->conf->guards[g].lock, keeper->package->name) == 0 &&
-		    (paths[count] = device_of(keeper->conf, g)))
+	for (unsigned g = 0; g < keeper->conf->guards_count; g++) {
+		const char *lock = keeper->conf->guards[g].lock;
+		const int is_wanted = with_bases ? package_runs_with(keeper->package, lock)
+						 : strcmp(lock, keeper->package->name) == 0;
+
+		if (is_wanted && (paths[count] = device_of(keeper->conf, g)))
 			count++;
+	}
 	return count;
+}
+
+unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX])
+{
+	return devices_list(keeper, 0, paths);
 }
 
 unsigned storage_devices_with_bases(const struct keeper *keeper,
 				    const char *paths[CLUSTER_GUARDS_MAX])
 {
-	unsigned count = 0;
-
-	for (unsigned g = 0; g < keeper->conf->guards_count; g++)
-		if (package_runs_with(keeper->package, keeper->conf->guards[g].lock) &&
-		    (paths[count] = device_of(keeper->conf, g)))
-			count++;
-	return count;
+	return devices_list(keeper, 1, paths);
 }
 
 int storage_refresh(const struct keeper *keeper, struct err *err)
