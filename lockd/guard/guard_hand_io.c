@@ -200,10 +200,12 @@ int guard_by_hand(struct lockd *lockd, const char *lock, char *const *disks, str
 			       "lock %.64s: has no data disks", lock);
 	lockd->super.head.cluster = lockd_state_cluster(lockd);
 	if (!lockd->super.head.cluster)
-		return err_set(
-			err, RC_STATE, "start lockd once with its lock disk",
-			"lock %s: this node has never seen the lock disk, and cannot make its key",
-			lock);
+		return err_set(err, RC_STATE,
+			       "see the owner and mode of its state folder, or start lockd once "
+			       "with its lock disk",
+			       "lock %s: this node has no trusted record of the lock disk, and "
+			       "cannot make its key",
+			       lock);
 	if (guard_open(lockd, lock, &hooks, NULL, &hand.guard, err) || disks_await(hand.guard, err))
 		return err->rc;
 	return deed_do(hand.guard, deed, err);
