@@ -331,7 +331,20 @@ int device_is_free(const char *path, struct err *err)
 			       "unmount it, and stop volumes and arrays that have it, unless the "
 			       "lock's holder runs here",
 			       "%s: is in use on this node", path);
+	if (errno == EMFILE || errno == ENFILE || errno == ENOMEM)
+		return err_set(err, RC_INTERNAL, "check memory and the limit of open files",
+			       "%s: may be in use on this node: %s", path, strerror(errno));
 	return err_set(err, RC_UNREACHABLE, "check the device", "%s: %s", path, strerror(errno));
+}
+
+int device_may_be_used(const char *path, struct err *err)
+{
+	struct err why;
+
+	if (device_is_free(path, &why) == 0 || why.rc == RC_UNREACHABLE)
+		return 0;
+	*err = why;
+	return err->rc;
 }
 
 static int node_flush(const char *path, struct err *err)

@@ -18,6 +18,7 @@
 
 #include "base/crc32c.h"
 #include "base/path.h"
+#include "host/clock.h"
 #include "host/file.h"
 
 void mounted_path_decode(char *text)
@@ -127,9 +128,20 @@ static void row_read(struct row *row, struct mounted *it)
 			  options_allow_writes(last);
 }
 
+/* S1: a table that cannot be opened is not an empty one. */
+static FILE *table_await(void)
+{
+	enum { AGAIN_MS = 20 };
+	FILE *file;
+
+	while (!(file = fopen("/proc/self/mountinfo", "re")))
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	return file;
+}
+
 static size_t table_read(const char *point, int wants_below, struct mounted stack[MOUNTED_MAX])
 {
-	FILE *file = fopen("/proc/self/mountinfo", "re");
+	FILE *file = table_await();
 	struct row row = { 0 };
 	size_t count = 0;
 
@@ -142,8 +154,7 @@ static size_t table_read(const char *point, int wants_below, struct mounted stac
 		row_read(&row, &stack[count - 1]);
 	}
 	free(row.line);
-	if (file)
-		fclose(file);
+	fclose(file);
 	return count;
 }
 
@@ -167,13 +178,11 @@ int mounted_find(const char *number, char *point, size_t size)
 
 int mounted_has_namesake(const char *point)
 {
-	FILE *file = fopen("/proc/self/mountinfo", "re");
+	FILE *file = table_await();
 	char own[1024] = "", other[1024];
 	struct row row = { 0 };
 	int is_found = 0;
 
-	if (!file)
-		return 0;
 	for (const char *at; (at = row_next(file, &row));)
 		if (strcmp(at, point) == 0 && sscanf(row.rest, " - %*s %1023s", own) != 1)
 			own[0] = '\0';

@@ -3,6 +3,8 @@
  * mounted.h - what is mounted on a folder, as proc_pid_mountinfo(5) tells it.
  *
  * Callers: the keeper, for a file system; mounts.c.
+ *
+ * The calls that ask about a folder wait until the table can be opened. Their caller needs a deadline.
  */
 #ifndef HOLDFAST_MOUNTED_H
 #define HOLDFAST_MOUNTED_H

@@ -150,8 +150,8 @@ int storage_tag_is_free(const struct keeper *keeper, const char *tag, struct err
 	if (bearers_list(tag, NULL, list, sizeof list, err))
 		return err->rc;
 	for (const char *path; (path = bearer_next(&rest));)
-		if (device_is_free(path, err) == RC_BUSY)
-			return RC_BUSY;
+		if (device_may_be_used(path, err))
+			return err->rc;
 	return 0;
 }
 

@@ -146,6 +146,14 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 	return taken_read(keeper, resource, taken) ? count : 0;
 }
 
+/* S11: without this the stop would miss copies of the mount, and a daemon of FUSE. So nothing may begin to write. */
+static int noted_check(const struct taken *taken, struct err *err)
+{
+	return taken->origin ? 0
+			     : err_set(err, RC_STATE, "make room in /run",
+				       "%.200s: its mount cannot be noted", taken->point);
+}
+
 static int top_check(const struct taken *taken, const struct mounted *stack, size_t count,
 		     struct err *err)
 {
@@ -157,7 +165,7 @@ static int top_check(const struct taken *taken, const struct mounted *stack, siz
 		return stat(taken->point, &found)
 			       ? err_set(err, RC_STATE, "see dmesg", "%.200s: %s", taken->point,
 					 strerror(errno))
-			       : 0;
+			       : noted_check(taken, err);
 	return err_set(err, RC_STATE, "see findmnt, save what was written there, and unmount it",
 		       "%.200s: %s", taken->point,
 		       top ? "something else is mounted there"
@@ -486,8 +494,10 @@ int file_system_agent_check(const struct keeper *keeper, const struct resource *
 				     ? taken_look(keeper, resource, &taken, stack)
 				     : 0;
 
+	if (!count)
+		return 0;
 	/* A server that is away for a while is for the agent to judge. */
-	return count && taken.number[0] ? top_check(&taken, stack, count, err) : 0;
+	return taken.number[0] ? top_check(&taken, stack, count, err) : noted_check(&taken, err);
 }
 
 int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource)

@@ -126,7 +126,7 @@ static int devices_are_free(void)
 	struct err err;
 
 	for (unsigned i = storage_devices(hold.keeper, paths); i-- > 0;) {
-		if (device_is_free(paths[i], &err) != RC_BUSY)
+		if (!device_may_be_used(paths[i], &err))
 			continue;
 		err_set(&hold.why, RC_BUSY,
 			"unmount it; for a volume group use vgchange -an, and --setautoactivation "

@@ -286,6 +286,14 @@ static int service_start(const struct keeper *keeper, const struct resource *res
 	return resource->service.ready ? ready_await(keeper, resource, err) : 0;
 }
 
+/* A service that has never started has no record. */
+static void progress_note(const char *path, mode_t mode)
+{
+	if (chmod(path, mode) && errno != ENOENT)
+		keeper_say("%s: %s; a repeated stop would not know of this one", path,
+			   strerror(errno));
+}
+
 /* The caller kills what is left. A stop may be made again, after its SIGTERM has ended the main process. The others must keep
  * their time, and get no second signal. The mode of the process's record tells how far it came, and needs no room. */
 static int service_stop(const struct keeper *keeper, const struct resource *resource,
@@ -300,11 +308,11 @@ static int service_stop(const struct keeper *keeper, const struct resource *reso
 	stat(keeper_path(path, keeper->package->name, keeper_numbered("process", item)), &record);
 	if (service_check(keeper, resource, err) != RC_STATE)
 		record.st_mode |= WAS_ALIVE;
-	chmod(path, record.st_mode);
+	progress_note(path, record.st_mode);
 	group_derive(keeper->group, item, 1, group);
 	if (!(record.st_mode & IS_SIGNALLED))
 		group_signal(group, SIGTERM);
-	chmod(path, record.st_mode | IS_SIGNALLED);
+	progress_note(path, record.st_mode | IS_SIGNALLED);
 	group_signal(group, SIGCONT);
 	/* What a dead service has left must not hold its failover up for long. */
 	ms = record.st_mode & WAS_ALIVE ? resource->halt_ms : MIN(resource->halt_ms, ORPHANS_MS);

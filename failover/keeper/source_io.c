@@ -22,10 +22,14 @@ int source_is_path(const char *name)
 }
 
 /* A union of FUSE has a list or a pattern of folders for its source. */
+static int is_union(const char *name)
+{
+	return strncmp(name, "/dev/", 5) != 0 && (strstr(name, ":/") || strpbrk(name, "=*?["));
+}
+
 static int must_exist(const char *name)
 {
-	return source_is_path(name) && (strncmp(name, "/dev/", 5) == 0 || !strpbrk(name, ":=*?[") ||
-					access(name, F_OK) == 0);
+	return source_is_path(name) && (!is_union(name) || access(name, F_OK) == 0);
 }
 
 /* S12: a link or a tag may lead to a copy at any time. So a start follows it once, and then checks and mounts that node.

@@ -96,10 +96,10 @@ int taken_may_be_used(const struct taken *taken)
 
 	if (device_number(taken->source, number, &ignored) == 0 &&
 	    strcmp(number, taken->number) == 0)
-		return device_is_free(taken->source, &ignored) == RC_BUSY;
+		return device_may_be_used(taken->source, &ignored) != 0;
 	if (!taken->number[0] || device_is_gone(taken->number, taken->sequence))
 		return 0;
-	return device_node(taken->number, node) != 0 || device_is_free(node, &ignored) == RC_BUSY;
+	return device_node(taken->number, node) != 0 || device_may_be_used(node, &ignored);
 }
 
 /* S12: whoever mounts may follow a name to another disk than the one that was checked. FUSE and its like show no disk, and

@@ -40,7 +40,7 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 /* RC_UNSUPPORTED: this real path lies in the mount of another package here, which the keeper's does not run with. */
 int taken_outer_check(const struct keeper *keeper, const char *point, struct err *err);
 
-/* Is its block device held by the kernel, or without a node? One that cannot be opened for another reason counts as free. */
+/* Is its block device held by the kernel, or can nobody tell? A dead one counts as free. */
 int taken_may_be_used(const struct taken *taken);
 
 /* Is this a mount of it? */

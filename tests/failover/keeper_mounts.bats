@@ -824,3 +824,52 @@ mounts_one() {
 	inside mkdir "/run/$P/x"
 	exec {first}<&- {second}<&-
 }
+
+# opens_fail PATH: the calls of the keeper cannot open it, until the test ends strace
+opens_fail() {
+	local keeper
+	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	inside setsid -f strace -f -o "$T/opens" -P "$1" -e trace=openat -e inject=openat:error=ENFILE -p "$keeper" &>/dev/null
+	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
+}
+
+opens_have_failed() { (($(grep -c INJECTED "$T/opens") > 9)) || [[ $(ask read) == halted* ]]; }
+
+@test "S1: a lack of descriptors proves no device free" {
+	local one other first second
+	twins
+	start "fs_name $one" "fs_directory /run/$P" 'fs_type ext4'
+	await 'running*'
+	inside mount --mkdir --bind "/run/$P" "/run/$P.export"
+	opens_fail "$one"
+	ask tell halted
+	eventually opens_have_failed
+	inside pkill -x strace || true
+	await 'halted none none*'
+	run ! inside findmnt "$one"
+	exec {first}<&- {second}<&-
+}
+
+@test "S1: nor does it prove that nothing is mounted" {
+	start 'fs_name none' "fs_directory /run/$P" 'fs_type tmpfs'
+	await 'running*'
+	opens_fail /proc/self/mountinfo
+	ask tell halted
+	eventually opens_have_failed
+	inside pkill -x strace || true
+	await 'halted none none*'
+	run ! inside findmnt "/run/$P"
+}
+
+@test "S11: nothing starts on a mount that cannot be noted" {
+	script mount "mkdir /run/holdfast/packages/$P/taken.0.new" 'exec /bin/mount "$@"'
+	PATH=$T:$PATH start 'fs_name none' "fs_directory /run/$P" 'fs_type tmpfs'
+	await '@(running|halted)*'
+	logged 'cannot be noted'
+	run ! inside findmnt "/run/$P"
+}
+
+@test "S12: a missing name with a colon is no union" {
+	run ! validate 'fs_name /srv/lun:1' "fs_directory /run/$P"
+	[[ $output == *'No such file'* ]]
+}

@@ -42,7 +42,7 @@ int program_find(const char *name, char path[PATH_MAX], struct err *err)
 	return 0;
 }
 
-int device_is_free(const char *path, struct err *err)
+int device_may_be_used(const char *path, struct err *err)
 {
 	return is_mounted ? err_set(err, RC_BUSY, NULL, "%s: is in use", path) : 0;
 }
