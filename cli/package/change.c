@@ -450,6 +450,8 @@ static int outcomes_await(struct admin *admin, const json_t *names, size_t count
 		const char *name = json_string_value(json_array_get(names, i));
 		const json_t *package = member_named(now, "packages", name);
 
+		if (!package && i >= count)
+			continue;
 		if (!package)
 			ADMIN_FAIL(admin, RC_STATE, NULL, "package %s has been removed meanwhile",
 				   name);
