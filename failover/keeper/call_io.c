@@ -45,6 +45,11 @@ static int is_program(const struct resource *resource)
 	return driver_of(resource)->needs == program_needs;
 }
 
+static int runs_scripts(const struct resource *resource)
+{
+	return driver_of(resource) == &script_driver || driver_of(resource) == &agent_driver;
+}
+
 /* The keeper ends this at the deadline. */
 static void item_clear(const struct keeper *keeper, unsigned item)
 {
@@ -55,18 +60,6 @@ static void item_clear(const struct keeper *keeper, unsigned item)
 		program_await_end(group, 1, MONO_NEVER);
 		group_remove(group);
 	}
-}
-
-/* A stop that only sends a signal cuts its daemon short. The admin should know. */
-static void remains_tell(const struct keeper *keeper, unsigned item)
-{
-	char group[GROUP_NAME_BYTES];
-
-	group_derive(keeper->group, item, 1, group);
-	if (!group_close(group))
-		keeper_say("%s: its stop has left processes, which are killed; let it wait for "
-			   "their end",
-			   keeper->package->resources[item - 1].name);
 }
 
 static enum keep_outcome package_clear(const struct keeper *keeper, const struct keeper_core *core,
@@ -130,7 +123,7 @@ static int group_choose(const struct keeper *keeper, const struct resource *reso
 				    strerror(-rc))
 			  : 0;
 	}
-	if (driver_of(resource) != &script_driver && driver_of(resource) != &agent_driver)
+	if (!runs_scripts(resource))
 		return 0;
 	rc = group_ensure(group, err);
 	if (rc && call == CALL_STOP) {
@@ -200,6 +193,47 @@ static mono_t call_until(const struct keeper_core *core, const struct keep_item 
 	return core->run.phase == COPY_HALTING
 		       ? mono_min(it->until, mono_min(core->run.halt_until, core->rough_at))
 		       : it->until;
+}
+
+/* After the end of the lease, the stops that follow need the time. */
+static int remains_await(const struct keeper *keeper, const char *group, mono_t until)
+{
+	enum { LOOK_MS = 50 };
+	struct keeper_order order;
+
+	while (!group_close(group)) {
+		if (mono_reached(clock_now(), until) ||
+		    keeper_order_read(keeper->package->name, &order) ||
+		    !mono_is_never(order.stop_by))
+			return 0;
+		program_await_end(group, 0, mono_min(until, mono_add_ms(clock_now(), LOOK_MS)));
+	}
+	return 1;
+}
+
+/* Many a stop only sends a signal, and its daemon saves its data after that. A second signal may hurry it, so that comes later.
+ * The caller kills what is left. */
+static void remains_drain(const struct keeper *keeper, const struct keeper_core *core,
+			  unsigned item)
+{
+	enum { QUIET_MS = 2000, FAILED_QUIET_MS = 100, MOST_MS = 90000 };
+	const char *name = keeper->package->resources[item - 1].name;
+	const int is_planned = core->run.phase == COPY_HALTING && !core->run.failure;
+	const mono_t now = clock_now();
+	const int64_t ms = MIN(mono_left_ms(now, call_until(core, &core->items[item])) / 2,
+			       MOST_MS);
+	char group[GROUP_NAME_BYTES];
+
+	group_derive(keeper->group, item, 1, group);
+	if (remains_await(keeper, group,
+			  mono_add_ms(now, MIN(ms / 2, is_planned ? QUIET_MS : FAILED_QUIET_MS))))
+		return;
+	keeper_say("%s: its stop has left processes, which get SIGTERM; let it wait for their end",
+		   name);
+	group_signal(group, SIGTERM);
+	group_signal(group, SIGCONT);
+	if (!remains_await(keeper, group, mono_add_ms(now, ms)))
+		keeper_say("%s: its processes have not ended in time, and are killed", name);
 }
 
 /* A restart of our daemons must not fail an agent's change. So holdfast-crm waits for them, for half of its time at most.
@@ -291,8 +325,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && it->call == CALL_STOP)
 		rc = optional(driver_of(resource)->stop_drain, keeper, resource, err);
-	if (rc == 0 && it->call == CALL_STOP && driver_of(resource) == &script_driver)
-		remains_tell(keeper, item);
+	if (rc == 0 && it->call == CALL_STOP && runs_scripts(resource))
+		remains_drain(keeper, core, item);
 	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL)) {
 		item_clear(keeper, item);
 		launch_inside(""); /* that group is gone */

@@ -361,3 +361,34 @@ teardown_file() { box_down; }
 	await 'halted none none ended*'
 	trace_is 'first start,second start,second stop,first stop'
 }
+
+# Its stop only sends a signal. Its daemon then needs the file `saver.go` to save its data.
+hasty_start() {
+	script saver 'trap "touch told" TERM' 'echo $$ >pid' "$UNTIL_TOLD" 'touch saved'
+	script hasty 'case $1 in' 'start) ./saver saver & until [ -s pid ]; do sleep 0.05; done ;;' \
+		'stop) kill "$(<pid)"; rm pid ;;' '*) [ -e pid ] || exit 7 ;;' 'esac'
+	start "$@"
+	await 'running*'
+	ask tell halted
+	eventually logged 'has left processes\|is halted'
+}
+
+@test "a daemon may save its data after the stop of its agent has returned" {
+	hasty_start 'agent_name a' "agent_type ocf:$T/hasty"
+	touch "$T/saver.go"
+	await 'halted none none*'
+	[ -e "$T/saved" ]
+}
+
+@test "S11: one that does not end is killed in time" {
+	hasty_start "external_script $T/hasty" 'halt_script_timeout 8'
+	await 'halted none none*'
+	logged 'and are killed'
+	run ! inside pgrep -x saver
+}
+
+@test "the end of the lease ends that wait, and the script has not failed" {
+	hasty_start "external_script $T/hasty"
+	ask tell halted stop_ms=20000
+	await 'halted none none*'
+}

@@ -64,6 +64,11 @@ int group_enter(const char *name, pid_t pid)
 	return 0;
 }
 
+void group_signal(const char *name, int signal)
+{
+	(void)name, (void)signal;
+}
+
 int group_close(const char *name)
 {
 	(void)name;
@@ -84,6 +89,12 @@ enum group_left group_kill(const char *name)
 }
 
 /* ---- the rest of the keeper ---- */
+
+int keeper_order_read(const char *name, struct keeper_order *order)
+{
+	(void)name, (void)order;
+	return RC_STATE;
+}
 
 int program_await_end(const char *group, int kills, mono_t until)
 {
