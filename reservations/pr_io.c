@@ -32,6 +32,11 @@ static void timer_set(struct pr_io *io)
 		       io->is_job_due || io->unsent ? clock_now() : pr_core_deadline(&io->core));
 }
 
+static int cannot_reserve(const struct pr_io *io)
+{
+	return pr_io_facts(io)->reserves == 0;
+}
+
 /* ---- what the core wants ---- */
 
 static void command_send(struct pr_io *io, const struct pr_action *send)
@@ -54,13 +59,14 @@ static void command_send(struct pr_io *io, const struct pr_action *send)
 		request.bytes = pr_in_encode(send->command, request.cdb);
 		request.direction = DISK_FROM_DEVICE;
 	}
-	if (pr_paths_submit(io->paths, send->path, &request))
+	/* The job may have begun before that was known. The error of a command would take the disk's path down. */
+	if (cannot_reserve(io) || pr_paths_submit(io->paths, send->path, &request))
 		io->unsent = send->token;
 }
 
 static void job_finish(struct pr_io *io, const struct pr_result *result)
 {
-	if (result->outcome == PR_UNSUPPORTED && !io->lacks_aptpl)
+	if (result->outcome == PR_UNSUPPORTED && !io->lacks_aptpl && !cannot_reserve(io))
 		io->lacks_aptpl = io->is_job_due = 1; /* once more, without it */
 	else
 		io->done(result, &io->core, io->context);
@@ -90,7 +96,7 @@ static void job_begin(struct pr_io *io)
 	const struct pr_io_job *job = &io->job;
 
 	io->is_job_due = 0;
-	if (pr_io_facts(io)->reserves == 0) {
+	if (cannot_reserve(io)) {
 		io->done(&unsupported, &io->core, io->context);
 		return;
 	}
@@ -110,12 +116,14 @@ static void timer_fired(struct boot_timer *timer)
 {
 	struct pr_io *io = timer->data;
 	const uint64_t unsent = io->unsent;
+	const enum pr_meaning meaning = cannot_reserve(io) ? PR_MEANS_INVALID_COMMAND
+							   : PR_MEANS_NOT_SENT;
 
 	io->unsent = 0;
 	if (unsent)
 		step(io, &(struct pr_event){ .kind = PR_EVENT_ANSWER,
 					     .token = unsent,
-					     .reply.meaning = PR_MEANS_NOT_SENT });
+					     .reply.meaning = meaning });
 	else if (io->is_job_due)
 		job_begin(io);
 	else
