@@ -127,8 +127,8 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	    !member_is(request, "wish", "revoke"))
 		return err_set(err, RC_CONFIG, "see docs/lockd-protocol.md",
 			       "request: \"wish\" is not known");
-	/* S11: also when the lock is over, for the keeper may know of more than its group. */
-	if (member_is(request, "wish", "revoke") && link && lock_guard_is_partial(link))
+	/* S11: also when the lock is over, for the keeper may know of more than its group. S1: a disk may not have answered yet. */
+	if (member_is(request, "wish", "revoke") && !lock_guard_protects(link))
 		return revoke_refuse(member_text(request, "name"), err);
 	/* The keeper of a detached package has freed the devices by now. */
 	if (member_is(request, "wish", "release")) {
