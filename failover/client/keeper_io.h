@@ -30,9 +30,10 @@ struct keeper_order {
 	int is_maintained; /* watch, but neither restart nor fail */
 	int is_diskless;   /* its guarded disks are away, and its halt has had its time */
 	int is_baseless; /* it fails or halts, and a package that it needs has stopped first, or is in maintenance */
-	int is_base;	   /* another package needs it on the same node */
-	unsigned cycle;	   /* of the report: the last one for which its dependants have stopped */
-	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
+	int is_base;	/* another package needs it on the same node */
+	int must_end;	/* others wait for its processes, so it is not enough to take its disks */
+	unsigned cycle; /* of the report: the last one for which its dependants have stopped */
+	int is_by_hand; /* no cluster runs: the operator's word stands for lease and lock */
 	uint32_t lock_sum; /* of a start by hand: package_lock_sum() at that time */
 	int was_promoted;  /* when it was last detached; it is attached in that role */
 	unsigned detaches; /* how often COPY_DETACHED has been ordered */

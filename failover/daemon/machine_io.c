@@ -96,12 +96,37 @@ int machine_is_cycling(const struct local *local)
 	       local->order.wanted != COPY_HALTED && !local->report.failure;
 }
 
+static int excludes(const struct package *package, const struct package *other)
+{
+	for (unsigned d = 0; d < package->dependencies_count; d++)
+		if (package->dependencies[d].condition == NEEDS_DOWN &&
+		    strcmp(package->dependencies[d].package, other->name) == 0)
+			return 1;
+	return 0;
+}
+
+/* S11: a rival ejects nobody. And the keeper has the file of its start, which may have asked for less. */
+static int must_end(const struct package *package)
+{
+	if (!package_guards(package, packaged.world.conf))
+		return 0; /* it has no disks to take */
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		if (excludes(package, packaged.world.packages[p]) ||
+		    excludes(packaged.world.packages[p], package))
+			return 1;
+	return package->waits_for_all;
+}
+
 /* S5: only its failure in the log keeps the package from starting elsewhere. The report is forgotten once that is committed. */
 static int owes_failure(const struct local *local)
 {
+	/* Its node is about to leave and reboot, and that must count against the package. */
+	const int costs_node = local->report.is_revoked && packaged.world.is_quorate &&
+			       mono_is_never(local->order.stop_by);
 	struct err err;
 
-	return local->has_keeper && local->report.has_leftovers && !local->order.is_by_hand &&
+	return local->has_keeper && (local->report.has_leftovers || costs_node) &&
+	       !local->order.is_by_hand &&
 	       (!packaged.world.is_quorate || mirror_find(local->name, &err) >= 0);
 }
 
@@ -550,6 +575,7 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		order.wanted = action == TURN_ATTACH && order.was_promoted ? COPY_PROMOTED
 									   : orders[action].wanted;
 		order.halt_reason = halt_reason_of(local, &packaged.world.states[p]);
+		order.must_end = must_end(packaged.world.packages[p]);
 		order.is_maintained = is_maintained_here(p);
 		if (machine_order(local, &order, &err) == 0)
 			tell(local, DAEMON_INFO, orders[action].verb, why);
@@ -701,7 +727,9 @@ static void orders_update(void)
 		order.proven |= plan_proven(&packaged.world, p);
 		order.is_maintained = is_maintained_here(p);
 		order.is_base = is_base(p);
+		order.must_end = must_end(packaged.world.packages[p]);
 		if (order.proven != local->order.proven || order.is_base != local->order.is_base ||
+		    order.must_end != local->order.must_end ||
 		    order.is_maintained != local->order.is_maintained)
 			machine_order(local, &order, &err);
 	}

@@ -121,7 +121,7 @@ struct keep_order {
 	const char *reset_service;
 	int is_diskless, is_baseless;
 	unsigned detaches;
-	int is_base;
+	int is_base, must_end;
 	unsigned cycle;
 };
 

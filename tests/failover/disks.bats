@@ -772,3 +772,43 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	on b holdfast package break-glass -y db <<<a
 	writes b
 }
+
+# guest_add: db is an agent whose guest runs outside any control group, and does not stop
+guest_add() {
+	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/on ;; stop) [ ! -e /run/on ] ;; monitor) [ -e /run/on ] || exit 7 ;; esac' >guest
+	chmod 755 guest
+	on a holdfast package add db --node a --node b --set "script_log_file=$PWD/db.log" --agent "ocf:$PWD/guest" --set agent_disks_only=yes "$@"
+}
+
+@test "S11: a rival waits for the processes of a copy that does not stop" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	guest_add --set halt_failure_policy=block
+	must a package-apply '"texts":["package_name rival\nnode_name b\npriority 10\ndependency_name d\ndependency_condition db = down\ndependency_location all_nodes\n"]'
+	eventually db_says b '.nodes[0].state | . == "blocked" or . == "halted"'
+	db_says b '.nodes[0].state == "blocked"'
+}
+
+@test "S1: a stop that has cost its disks is told before its node leaves" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	guest_add
+	run -1 on b holdfast package stop db
+	db_says b '.nodes[0].failure == "halt"'
+}
+
+@test "S1: a disk that has not answered cannot be taken from anything" {
+	cluster 2 --packages --watchdog none --set 'MEMBER_TIMEOUT 5s' --set "GUARDED_DISK db $PWD/missing"
+	run on a "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock '{"op":"keep","name":"db","group":"g","wish":"revoke"}'
+	[[ $output == *'no reservation can keep'* ]]
+}
+
+@test "a disk that cannot reserve is not lost to the next lockd" {
+	truncate -s 1M plain
+	cluster 2 --packages --watchdog none --set 'MEMBER_TIMEOUT 5s' --set "GUARDED_DISK db $PWD/plain"
+	on a holdfast package add db --node a --node b -- sleep 900
+	on a holdfast package detach
+	nodes stop a lockd
+	nodes start a lockd
+	on a holdfast package attach -t 60
+	on a holdfast package detach
+	on a holdfast package give-back --stop db
+}

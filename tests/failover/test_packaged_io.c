@@ -47,6 +47,8 @@ static unsigned starts;
 
 /* ---- the rest of packaged ---- */
 
+static int has_left_lease;
+
 int rpc_link_ask(struct rpc_link *link, const char *op, json_t *members,
 		 void (*answered)(void *context, const json_t *answer, const struct err *err),
 		 void *context, struct err *err)
@@ -59,6 +61,7 @@ int rpc_link_ask(struct rpc_link *link, const char *op, json_t *members,
 	}
 	if (strcmp(op, "attach") == 0)
 		attach.answered = answered;
+	has_left_lease |= strcmp(op, "detach") == 0;
 	return 0;
 }
 
@@ -522,6 +525,26 @@ static void nothing_goes_up_on_a_lease_that_has_run_out(void **state)
 	assert_int_equal(ways_up(), 0);
 }
 
+static void the_lease_stays_until_the_log_knows_of_a_revoked_copy(void **state)
+{
+	struct turn_fact fact;
+
+	packaged.clusterd.client = (void *)state;
+	lease_renew(3600000);
+	copy_runs();
+	db->order.wanted = COPY_HALTED;
+	db->report = (struct keeper_report){ .state = COPY_HALTED, .is_revoked = 1 };
+	machine_fact(0, &fact);
+	assert_true(fact.is_revoked);
+	machine_settle();
+	assert_false(has_left_lease);
+	db->report.is_revoked = 0;
+	machine_settle();
+	assert_true(has_left_lease);
+	packaged.clusterd.client = NULL;
+	attach.answered(NULL, NULL, &(struct err){ .rc = RC_UNREACHABLE });
+}
+
 static void nothing_goes_up_on_an_evicted_node(void **state)
 {
 	json_t *progress = json_pack("{s:s}", "why", "evicted");
@@ -792,6 +815,7 @@ int main(void)
 		cmocka_unit_test(the_receipt_of_one_part_ends_no_request),
 		cmocka_unit_test(a_receipt_does_not_stand_for_a_commit),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
+		cmocka_unit_test(the_lease_stays_until_the_log_knows_of_a_revoked_copy),
 		cmocka_unit_test(nothing_goes_up_on_an_evicted_node),
 		cmocka_unit_test(a_copy_stops_when_clusterd_refuses_the_lease),
 		cmocka_unit_test(the_order_at_the_end_of_the_lease_is_repeated_until_it_is_written),
