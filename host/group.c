@@ -27,6 +27,7 @@
 #include <unistd.h>
 
 #include "host/clock.h"
+#include "host/file.h"
 #include "host/machine.h"
 #include "host/process.h"
 
@@ -358,6 +359,19 @@ static int is_among(const struct members *members, pid_t pid)
 	       bsearch(&pid, members->pids, members->count, sizeof pid, by_number) != NULL;
 }
 
+/* su and runuser of util-linux kill their child 2 s after SIGTERM. Left alone, they end with it. */
+static int would_kill_child(pid_t pid)
+{
+	char path[64], text[32];
+
+	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
+	if (file_read(path, text, sizeof text) <= 0 ||
+	    (strcmp(text, "su\n") != 0 && strcmp(text, "runuser\n") != 0))
+		return 0;
+	snprintf(path, sizeof path, "/proc/%d/task/%d/children", (int)pid, (int)pid);
+	return file_read(path, text, sizeof text) > 0;
+}
+
 /* A pid may have been reused. So each process is opened first, and then looked up in the group
  * again. If it still lives then, the pid was its own. The signalled ones move to the front; returns
  * their number. */
@@ -373,7 +387,8 @@ static size_t some_signal(const char *name, pid_t *pids, size_t count, int signa
 	for (size_t i = 0; i < count; i++) {
 		if (fds[i] < 0)
 			continue;
-		if (is_among(&now, pids[i]) && pidfd_send_signal(fds[i], signal, NULL, 0) == 0)
+		if (is_among(&now, pids[i]) && !(signal == SIGTERM && would_kill_child(pids[i])) &&
+		    pidfd_send_signal(fds[i], signal, NULL, 0) == 0)
 			pids[told++] = pids[i];
 		close(fds[i]);
 	}

@@ -59,7 +59,7 @@ void group_leave(const char *name);
 /* Is no process seen in it at this moment? That is no proof of their end: group_close() is. */
 int group_looks_empty(const char *name);
 
-/* Send a signal to all that is in it. What is born meanwhile may be missed. */
+/* Send a signal to all that is in it. What is born meanwhile may be missed. SIGTERM spares a su that has a child. */
 void group_signal(const char *name, int signal);
 
 /* Why a group does not close. The later outweighs the earlier. */
