@@ -176,6 +176,8 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 
 	if (rc)
 		return rc == CHECK_UNREACHED ? rc : RC_STATE;
+	if (it->call == CALL_STOP && it->has_stopped)
+		return 0;
 	if (it->may_glance && driver->glance && driver->glance(resource->name))
 		return 0;
 	if (it->call == CALL_STOP || it->call == CALL_KILL)
@@ -195,45 +197,42 @@ static mono_t call_until(const struct keeper_core *core, const struct keep_item 
 		       : it->until;
 }
 
-/* After the end of the lease, the stops that follow need the time. */
-static int remains_await(const struct keeper *keeper, const char *group, mono_t until)
+/* Many a stop only sends a signal, and its daemon saves its data after that. OUTCOME_DONE: nothing is to be waited for. */
+static enum keep_outcome remains_look(const struct keeper *keeper, const struct keeper_core *core,
+				      unsigned item, int rc)
 {
-	enum { LOOK_MS = 50 };
-	struct keeper_order order;
-
-	while (!group_close(group)) {
-		if (mono_reached(clock_now(), until) ||
-		    keeper_order_read(keeper->package->name, &order) ||
-		    !mono_is_never(order.stop_by))
-			return 0;
-		program_await_end(group, 0, mono_min(until, mono_add_ms(clock_now(), LOOK_MS)));
-	}
-	return 1;
-}
-
-/* Many a stop only sends a signal, and its daemon saves its data after that. A second signal may hurry it, so that comes later.
- * The caller kills what is left. */
-static void remains_drain(const struct keeper *keeper, const struct keeper_core *core,
-			  unsigned item)
-{
-	enum { QUIET_MS = 2000, FAILED_QUIET_MS = 100, MOST_MS = 90000 };
-	const char *name = keeper->package->resources[item - 1].name;
-	const int is_planned = core->run.phase == COPY_HALTING && !core->run.failure;
-	const mono_t now = clock_now();
-	const int64_t ms = MIN(mono_left_ms(now, call_until(core, &core->items[item])) / 2,
-			       MOST_MS);
+	const struct resource *resource = &keeper->package->resources[item - 1];
+	const struct keep_item *it = &core->items[item];
 	char group[GROUP_NAME_BYTES];
 
 	group_derive(keeper->group, item, 1, group);
-	if (remains_await(keeper, group,
-			  mono_add_ms(now, MIN(ms / 2, is_planned ? QUIET_MS : FAILED_QUIET_MS))))
+	if (!runs_scripts(resource) || (rc && rc != STOP_STILL_SEEN) || it->must_drain ||
+	    group_looks_empty(group))
+		return OUTCOME_DONE;
+	keeper_say("%s: its stop has left processes; let it wait for their end", resource->name);
+	if (!keep_may_drain(core))
+		return OUTCOME_DONE;
+	return rc ? OUTCOME_ENDING : OUTCOME_LINGERS;
+}
+
+/* A second signal may hurry a daemon, so that comes later. The keeper ends this at the deadline. */
+static void remains_drain(const struct keeper *keeper, const struct keeper_core *core,
+			  unsigned item)
+{
+	enum { QUIET_MS = 2000, FAILED_QUIET_MS = 100 };
+	const int is_planned = core->run.phase == COPY_HALTING && !core->run.failure;
+	const int64_t ms = MIN(mono_left_ms(core->now, core->items[item].until) / 2,
+			       is_planned ? QUIET_MS : FAILED_QUIET_MS);
+	char group[GROUP_NAME_BYTES];
+
+	group_derive(keeper->group, item, 1, group);
+	if (program_await_end(group, 0, mono_add_ms(core->now, ms)))
 		return;
-	keeper_say("%s: its stop has left processes, which get SIGTERM; let it wait for their end",
-		   name);
+	keeper_say("%s: its processes get SIGTERM, and SIGKILL if this drain is cut short",
+		   keeper->package->resources[item - 1].name);
 	group_signal(group, SIGTERM);
 	group_signal(group, SIGCONT);
-	if (!remains_await(keeper, group, mono_add_ms(now, ms)))
-		keeper_say("%s: its processes have not ended in time, and are killed", name);
+	program_await_end(group, 0, MONO_NEVER);
 }
 
 /* A restart of our daemons must not fail an agent's change. So holdfast-crm waits for them, for half of its time at most.
@@ -264,18 +263,18 @@ static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *c
 	const struct resource *resource = &keeper->package->resources[item - 1];
 	const struct keep_item *it = &core->items[item];
 	const mono_t until = call_until(core, it);
+	const int is_mild = it->call == CALL_STOP || it->call == CALL_DRAIN;
 	/* A keeper does not know the bases of its bases. */
-	const int of_all = keeper->package->dependencies_count || it->call != CALL_STOP;
+	const int of_all = keeper->package->dependencies_count || !is_mild;
 
-	if (it->call != CALL_STOP && it->call != CALL_KILL && it->call != CALL_CLEAR)
+	if (!is_mild && it->call != CALL_KILL && it->call != CALL_CLEAR)
 		return;
 	storage_thaw(keeper, resource);
 	if (is_program(resource))
 		storage_thaw_from(
 			keeper, of_all,
-			mono_add_ms(core->now, it->call == CALL_STOP
-						       ? mono_left_ms(core->now, until) / 2
-						       : KILLED_MS));
+			mono_add_ms(core->now,
+				    is_mild ? mono_left_ms(core->now, until) / 2 : KILLED_MS));
 	else if (resource->kind == RESOURCE_FILE_SYSTEM)
 		storage_thaw_from(keeper, of_all, mono_add_ms(core->now, BUSY_MS));
 }
@@ -292,18 +291,45 @@ static int has_orphaned_tools(const struct keeper *keeper, const struct resource
 	       driver_of(resource)->check(keeper, resource, &ignored);
 }
 
+static enum keep_outcome outcome_of(const struct resource *resource, const struct keep_item *it,
+				    int rc, struct err *err)
+{
+	if (rc == CHECK_UNREACHED)
+		return OUTCOME_UNREACHED;
+	if (rc == CHANGE_KILLED)
+		return OUTCOME_VANISHED;
+	/* S11: it may have escaped, so it must not start elsewhere. It may be a look-alike, which must not cost the node. */
+	if (rc == STOP_STILL_SEEN && it->call == CALL_KILL) {
+		err_set(err, RC_STATE,
+			"look for a process of that name outside the package before you start it "
+			"again",
+			"its status says that it runs, though none of its processes is left");
+		return OUTCOME_NOT_UNDONE;
+	}
+	if (rc == NOT_UNDONE || (rc == STOP_UNCONFIRMED && it->call == CALL_KILL))
+		return OUTCOME_NOT_UNDONE;
+	if (is_program(resource) && (rc == RC_UNSUPPORTED || rc == RC_CANCELLED))
+		return rc == RC_CANCELLED ? OUTCOME_HOPELESS : OUTCOME_REFUSED;
+	if (rc == RC_BUSY && resource->kind == RESOURCE_ADDRESS && it->call == CALL_START)
+		return OUTCOME_TAKEN;
+	return rc ? OUTCOME_FAILED : OUTCOME_DONE;
+}
+
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
 				   unsigned item, struct err *err)
 {
 	const struct keep_item *it = &core->items[item];
 	const struct resource *resource = &keeper->package->resources[item - 1];
+	enum keep_outcome remains;
 	int rc;
 
 	mounts_thaw(keeper, core, item);
 	if (it->call == CALL_KILL || it->call == CALL_CLEAR ||
 	    (it->call == CALL_STOP && it->is_midway) || has_orphaned_tools(keeper, resource, it))
 		item_clear(keeper, item);
-	if (it->call == CALL_CLEAR)
+	if (it->call == CALL_DRAIN)
+		remains_drain(keeper, core, item);
+	if (it->call == CALL_CLEAR || it->call == CALL_DRAIN)
 		return OUTCOME_DONE;
 	if ((it->call == CALL_START &&
 	     optional(driver_of(resource)->start_begin, keeper, resource, err)) ||
@@ -325,8 +351,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && it->call == CALL_STOP)
 		rc = optional(driver_of(resource)->stop_drain, keeper, resource, err);
-	if (rc == 0 && it->call == CALL_STOP && runs_scripts(resource))
-		remains_drain(keeper, core, item);
+	if (it->call == CALL_STOP && (remains = remains_look(keeper, core, item, rc)))
+		return remains;
 	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL)) {
 		item_clear(keeper, item);
 		launch_inside(""); /* that group is gone */
@@ -334,25 +360,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 		if (rc && rc != STOP_UNCONFIRMED)
 			return OUTCOME_FAILED;
 	}
-	if (rc == CHECK_UNREACHED)
-		return OUTCOME_UNREACHED;
-	if (rc == CHANGE_KILLED)
-		return OUTCOME_VANISHED;
-	/* S11: it may have escaped, so it must not start elsewhere. It may be a look-alike, which must not cost the node. */
-	if (rc == STOP_STILL_SEEN && it->call == CALL_KILL) {
-		err_set(err, RC_STATE,
-			"look for a process of that name outside the package before you start it "
-			"again",
-			"its status says that it runs, though none of its processes is left");
-		return OUTCOME_NOT_UNDONE;
-	}
-	if (rc == NOT_UNDONE || (rc == STOP_UNCONFIRMED && it->call == CALL_KILL))
-		return OUTCOME_NOT_UNDONE;
-	if (is_program(resource) && (rc == RC_UNSUPPORTED || rc == RC_CANCELLED))
-		return rc == RC_CANCELLED ? OUTCOME_HOPELESS : OUTCOME_REFUSED;
-	if (rc == RC_BUSY && resource->kind == RESOURCE_ADDRESS && it->call == CALL_START)
-		return OUTCOME_TAKEN;
-	return rc ? OUTCOME_FAILED : OUTCOME_DONE;
+	return outcome_of(resource, it, rc, err);
 }
 
 /* A child holds nothing of the keeper's: lockd and packaged must see when that ends. */

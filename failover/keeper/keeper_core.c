@@ -51,9 +51,9 @@ const char *keep_kind_word(enum resource_kind kind)
 
 const char *keep_call_word(enum keep_call call)
 {
-	static const char *const words[] = { "",	"defer",  "start", "check",
-					     "promote", "demote", "stop",  "kill",
-					     "clear",	"detach", "attach" };
+	static const char *const words[] = { "",	"defer",  "start",  "check",
+					     "promote", "demote", "stop",   "kill",
+					     "clear",	"detach", "attach", "drain" };
 
 	return words[call];
 }
@@ -135,12 +135,24 @@ void keep_act(struct keeper_core *core, enum keep_act act, unsigned item)
 }
 
 /* Scripts, LVM and fsck have only the limits of the whole package. */
+static uint32_t drain_ms(const struct keeper_core *core, unsigned item)
+{
+	enum { UNLIMITED_MS = 90000 };
+	const uint32_t ms = keep_kind(core, item) == RESOURCE_AGENT
+				    ? keep_resource(core, item)->halt_ms
+				    : core->package->halt_ms;
+
+	return ms == PACKAGE_INFINITY ? UNLIMITED_MS : ms;
+}
+
 static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call)
 {
 	const enum resource_kind kind = keep_kind(core, item);
 	const struct resource *resource;
 	int64_t looks_ms;
 
+	if (call == CALL_DRAIN)
+		return keep_after(core, drain_ms(core, item));
 	if (call == CALL_CLEAR || (call == CALL_KILL && kind == RESOURCE_SERVICE))
 		return keep_after(core, KEEP_KILL_MS);
 	if (kind_is_script(kind))
@@ -325,6 +337,8 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 	    keep_asks_a_daemon(core, item))
 		keep_start_left(core, item, it->is_cancelled ? "it was cut short" : text);
 	it->call = CALL_NONE;
+	if (call == CALL_DRAIN && !it->is_cancelled)
+		keep_halt_prolong(core, -mono_left_ms(core->now, it->until));
 	it->check_at = mono_min(it->check_at, check_time(core, item));
 	if (may_repeat(keep_kind(core, item), call, outcome) && !it->is_cancelled &&
 	    ++it->vanished <= VANISHED_MAX) {
@@ -350,6 +364,8 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 		it->is_deferred = 1;
 	else if (call == CALL_DEFER)
 		it->cannot_defer = 1;
+	else if (call == CALL_DRAIN)
+		it->has_drained = 1;
 	else if (call == CALL_START)
 		keep_started(core, item, outcome, why);
 	else if (call == CALL_STOP || call == CALL_KILL || call == CALL_CLEAR)

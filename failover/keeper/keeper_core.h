@@ -41,6 +41,7 @@ enum keep_call {
 	CALL_CLEAR, /* kill its processes, and no more */
 	CALL_DETACH,
 	CALL_ATTACH,
+	CALL_DRAIN, /* wait for the processes that a stop has left */
 };
 
 enum keep_outcome {
@@ -53,6 +54,8 @@ enum keep_outcome {
 	OUTCOME_UNREACHED, /* a check cannot tell: an agent has missed the daemons, or systemd is busy */
 	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
 	OUTCOME_TAKEN,	   /* a start has failed, for another machine has the address */
+	OUTCOME_LINGERS,   /* a stop has succeeded, and has left processes */
+	OUTCOME_ENDING,	   /* the same, but its monitor says that it still runs */
 	OUTCOMES,
 };
 
@@ -76,8 +79,10 @@ struct keep_item {
 	int is_unconfirmed;   /* no start or check has passed since maintenance or a detach */
 	int is_role_unsure; /* no check has passed since a fault, or since the admin was free to change it */
 	int has_daemon; /* an agent that had processes in its control group when it was last watched */
-	int is_given_up; /* it has never worked here, and neither does its stop */
-	int has_hung;	 /* in a stop */
+	int is_given_up;	     /* it has never worked here, and neither does its stop */
+	int has_hung;		     /* in a stop */
+	int must_drain, has_drained; /* in this stop */
+	int has_stopped;	     /* an agent, before the drain; its next stop only clears up */
 	unsigned restarts, restarts_max;
 	mono_t window_ends, start_at;
 	mono_t excused_until;	  /* 0: its last check has counted */
@@ -203,6 +208,13 @@ struct keeper_core {
 	char restart_why[KEEP_TEXT_BYTES];
 	struct keep_out *out; /* during a step */
 };
+
+/* Is there time to wait for what a stop has left? */
+static inline int keep_may_drain(const struct keeper_core *core)
+{
+	return !core->run.is_rough && !core->is_doomed && !core->order.is_diskless &&
+	       mono_is_never(core->order.stop_by);
+}
 
 /* Fill in `needs` and `is_guarded` next. The first event is KEEP_ORDER. */
 void keep_init(struct keeper_core *core, const struct package *package);

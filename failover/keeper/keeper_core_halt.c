@@ -3,6 +3,7 @@
  * keeper_core_halt.c - a package that is to halt. The mildest means comes first:
  *
  *	1. Stop each resource. Try once more, unless it is a script, or its time is up.
+ *	   The daemons of a script or an agent get their time after that stop: the drain.
  *	2. Kill its processes, and stop what is left. Try that twice too, then go on with the next resource.
  *	   An agent that has never worked here, or has lost its base, ends with its processes, and may have left something.
  *	3. Take the disks away, if a takeover would need no more than that of what is left.
@@ -78,6 +79,12 @@ static void diskless_hurry(const struct keeper_core *core, unsigned item, mono_t
 		*until = mono_min(*until, keep_after(core, 1000));
 }
 
+void keep_halt_prolong(struct keeper_core *core, int64_t ms)
+{
+	if (core->run.phase == COPY_HALTING)
+		core->run.halt_until = mono_add_ms(core->run.halt_until, ms);
+}
+
 void keep_stop(struct keeper_core *core, unsigned item)
 {
 	const enum resource_kind kind = keep_kind(core, item);
@@ -86,6 +93,12 @@ void keep_stop(struct keeper_core *core, unsigned item)
 	struct keep_item *it = &core->items[item];
 
 	it->state = ITEM_UNKNOWN;
+	/* A drain takes no time from other stops, and cannot fail. It gives back what it has not used. */
+	if (it->must_drain && !it->has_drained && keep_may_drain(core)) {
+		keep_call(core, item, CALL_DRAIN);
+		keep_halt_prolong(core, mono_left_ms(core->now, it->until));
+		return;
+	}
 	if (it->rung < RUNG_KILL && (core->run.is_rough || it->is_refused || is_doomed))
 		it->rung = RUNG_KILL;
 	if (it->is_refused)
@@ -115,12 +128,18 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 	struct keep_item *it = &core->items[item];
 	const int is_halting = core->run.phase == COPY_HALTING;
 
+	it->has_stopped = outcome == OUTCOME_LINGERS;
+	if (outcome == OUTCOME_LINGERS || outcome == OUTCOME_ENDING) {
+		it->must_drain = 1;
+		it->is_refused = kind_is_script(keep_kind(core, item));
+		return;
+	}
 	if (outcome == OUTCOME_DONE) {
 		core->run.has_leftovers |= it->is_given_up;
 		it->state = ITEM_DOWN;
 		it->rung = RUNG_STOP;
 		it->is_touched = it->is_promoted = it->is_detached = it->is_ill = it->has_hung = 0;
-		it->is_half_detached = 0;
+		it->is_half_detached = it->must_drain = it->has_drained = 0;
 		it->excused_until = (mono_t){ 0 };
 		it->is_refused = item == 0;
 		keep_check_before(core, item);
@@ -187,9 +206,8 @@ void keep_halt_begin(struct keeper_core *core)
 	for (unsigned i = 1; i <= core->count; i++) {
 		struct keep_item *it = &core->items[i];
 
-		if (may_finish(core, i))
-			core->run.halt_until = mono_add_ms(core->run.halt_until,
-							   mono_left_ms(core->now, it->until));
+		if (may_finish(core, i) || it->call == CALL_DRAIN)
+			keep_halt_prolong(core, mono_left_ms(core->now, it->until));
 		else if (it->call < CALL_STOP || it->call > CALL_CLEAR)
 			keep_cancel(core, i);
 		if (it->rung == RUNG_STUCK)
@@ -286,7 +304,8 @@ void keep_halt_on(struct keeper_core *core)
 		halt_time_look(core);
 	/* The lease may have ended since the halt began. */
 	for (unsigned i = 1; i <= core->count; i++)
-		if (core->items[i].call == CALL_START && !may_finish(core, i))
+		if ((core->items[i].call == CALL_START && !may_finish(core, i)) ||
+		    (core->items[i].call == CALL_DRAIN && !keep_may_drain(core)))
 			keep_cancel(core, i);
 	/* A lock that was just detached must be taken up again, to be released. No stop waits for that (S8). */
 	if (core->asked == ACT_DETACH) {

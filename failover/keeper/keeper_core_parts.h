@@ -65,6 +65,9 @@ void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, co
 void keep_halt_begin(struct keeper_core *core);
 void keep_halt_on(struct keeper_core *core);
 void keep_stop(struct keeper_core *core, unsigned item);
+
+/* Move the end of a halt that is under way. */
+void keep_halt_prolong(struct keeper_core *core, int64_t ms);
 void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
 		  const char *why);
 void keep_roughen(struct keeper_core *core);

@@ -405,7 +405,8 @@ static void call_look(unsigned item)
 		return;
 	children_reap();
 	result = result_find(item);
-	if (result.outcome != OUTCOME_DONE && !it->is_cancelled && !it->is_ill) {
+	if (result.outcome != OUTCOME_DONE && result.outcome != OUTCOME_LINGERS &&
+	    result.outcome != OUTCOME_ENDING && !it->is_cancelled && !it->is_ill) {
 		if (result.outcome != OUTCOME_UNREACHED)
 			item_say(item, " has failed: ", result.text);
 		else if (!it->excused_until.ns)

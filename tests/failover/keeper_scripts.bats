@@ -47,7 +47,7 @@ teardown_file() { box_down; }
 	ask tell halted
 	await 'halted*ended*'
 	logged 'hasty: its stop has left processes'
-	run ! logged 'tidy: its stop has left'
+	run ! logged 'tidy: its stop has left\|: drain is cut short'
 }
 
 @test "a halt script that fails or hangs is told, and runs once" {
@@ -366,11 +366,11 @@ teardown_file() { box_down; }
 hasty_start() {
 	script saver 'trap "touch told" TERM' 'echo $$ >pid' "$UNTIL_TOLD" 'touch saved'
 	script hasty 'case $1 in' 'start) ./saver saver & until [ -s pid ]; do sleep 0.05; done ;;' \
-		'stop) kill "$(<pid)"; rm pid ;;' '*) [ -e pid ] || exit 7 ;;' 'esac'
+		'stop) kill "$(<pid)"; [ -e seen ] || rm pid ;;' '*) [ -e pid ] && [ ! -e saved ] || exit 7 ;;' 'esac'
 	start "$@"
 	await 'running*'
 	ask tell halted
-	eventually logged 'has left processes\|is halted'
+	eventually logged 'get SIGTERM\|is halted'
 }
 
 @test "a daemon may save its data after the stop of its agent has returned" {
@@ -380,11 +380,39 @@ hasty_start() {
 	[ -e "$T/saved" ]
 }
 
-@test "S11: one that does not end is killed in time" {
-	hasty_start "external_script $T/hasty" 'halt_script_timeout 8'
+@test "so it may if the monitor sees it meanwhile" {
+	touch "$T/seen"
+	hasty_start 'agent_name a' "agent_type ocf:$T/hasty"
+	touch "$T/saver.go"
 	await 'halted none none*'
-	logged 'and are killed'
+	[ -e "$T/saved" ]
+}
+
+@test "S11: one that does not end is killed, and the next stop has lost no time" {
+	script next
+	hasty_start "external_script $T/next" "external_script $T/hasty" 'halt_script_timeout 8'
+	await 'halted none none*'
 	run ! inside pgrep -x saver
+	trace_is 'next start,hasty start,saver saver,hasty stop,next stop'
+}
+
+@test "a killed keeper or drain repeats no script" {
+	hasty_start "external_script $T/hasty"
+	call_kill
+	keeper_kill
+	ask adopt halted
+	touch "$T/saver.go"
+	await 'halted none none*'
+	[ -e "$T/saved" ]
+	trace_is 'hasty start,saver saver,hasty stop'
+}
+
+@test "su is not told to cut the stop of its child short" {
+	script saver 'trap "sleep 3; touch saved; exit" TERM' 'touch ready' "$UNTIL_TOLD"
+	start 'service_name s' "service_cmd /sbin/runuser -u root $T/saver"
+	eventually test -e "$T/ready"
+	halt
+	[ -e "$T/saved" ]
 }
 
 @test "the end of the lease ends that wait, and the script has not failed" {

@@ -69,7 +69,7 @@ void group_signal(const char *name, int signal)
 	(void)name, (void)signal;
 }
 
-int group_close(const char *name)
+int group_looks_empty(const char *name)
 {
 	(void)name;
 	return 1;
@@ -89,12 +89,6 @@ enum group_left group_kill(const char *name)
 }
 
 /* ---- the rest of the keeper ---- */
-
-int keeper_order_read(const char *name, struct keeper_order *order)
-{
-	(void)name, (void)order;
-	return RC_STATE;
-}
 
 int program_await_end(const char *group, int kills, mono_t until)
 {

@@ -40,6 +40,8 @@ static const char *world_go(int is_kind)
 
 	if (call && !is_kind)
 		return ends(i, between(0, 3) ? OUTCOME_FAILED : OUTCOME_VANISHED);
+	if (call == CALL_STOP && !core.items[i].must_drain && !between(0, 3))
+		return ends(i, between(0, 1) ? OUTCOME_LINGERS : OUTCOME_ENDING);
 	if (call) {
 		is_there[i] &= call < CALL_STOP || call > CALL_CLEAR;
 		return DONE(i);
