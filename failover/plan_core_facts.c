@@ -136,6 +136,8 @@ static void copies_read(const struct planner *p, struct item *item)
 			item->starts |= bit;
 		if (copy->lacks == FAILURE_NETWORK || copy->lacks == FAILURE_DISK)
 			item->offline |= bit;
+		if (copy->is_revoked)
+			item->revoked |= bit;
 		if (copy->is_cycling)
 			item->cycling |= bit;
 		if (copy->is_asked)

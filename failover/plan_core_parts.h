@@ -80,6 +80,7 @@ enum why {
 	WHY_PROMOTION,
 	WHY_NO_PROMOTION,
 	WHY_UNPROVEN,
+	WHY_REVOKED,
 	WHY_AWAITS_STOP,
 	WHY_AWAITS_START,
 	WHY_AWAITS_DEMOTE,
@@ -117,6 +118,7 @@ struct item {
 	uint16_t in[COPY_STATES]; /* COPY_LOST: those whose end is not proven */
 	uint16_t present;	  /* all but the halted and the lost */
 	uint16_t alive;		  /* they start or run */
+	uint16_t revoked;	  /* halted; only who ejects them may start */
 	uint16_t left;		  /* halted or lost, with leftovers; they count as COPY_BLOCKED */
 	uint16_t cycling;	  /* as in struct copy */
 	uint16_t stuck;		  /* no step can touch them */

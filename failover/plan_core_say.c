@@ -71,6 +71,8 @@ static const char *const clauses[WHYS] = {
 	[WHY_PROMOTION] = "the copy on $N has the best promotion score",
 	[WHY_NO_PROMOTION] = "its agent no longer lets the copy on $N be promoted",
 	[WHY_UNPROVEN] = "$N is lost, and $P may still run there",
+	[WHY_REVOKED] =
+		"$P may still run on $N; reboot that node, or if it is off: cmmodpkg -e -n $N $P",
 	[WHY_AWAITS_STOP] = "$P must first stop on $N",
 	[WHY_AWAITS_START] = "$P must first start on $N",
 	[WHY_AWAITS_DEMOTE] = "$P must first be demoted on $N",

@@ -127,6 +127,8 @@ static struct plan_reason copies_wait(struct stepper *s, const struct item *item
 
 	if (item->present & node_bit(node))
 		return because(WHY_AWAITS_STOP, node, item->index);
+	if (item->revoked && !has_own_proof(s->p->world->conf, item->package))
+		return because(WHY_REVOKED, node_first(item->revoked), item->index);
 	if (lost && has_own_proof(s->p->world->conf, item->package))
 		lost = 0;
 	if (nodes_count(item->present | lost | ready) < item->package->copies)
@@ -143,6 +145,9 @@ static struct plan_reason rivals_wait(struct stepper *s, const struct item *item
 
 		if (rival->in[COPY_LOST] & nodes)
 			return fence_wait(s, item, rival);
+		if (rival->revoked & nodes)
+			return because(WHY_REVOKED, node_first(rival->revoked & nodes),
+				       link->other);
 		if (rival->present & nodes)
 			return because(WHY_AWAITS_STOP, node_first(rival->present & nodes),
 				       link->other);

@@ -113,6 +113,7 @@ static void copy_follow_node(struct copy *copy, enum plan_node_state node)
 				       .failures = copy_is_barred_by_reset(copy) ? COPY_BARRED : 0,
 				       .has_reset = copy->has_reset,
 				       .has_leftovers = copy->has_leftovers,
+				       .is_revoked = copy->is_revoked,
 				       .is_disabled = copy->is_disabled,
 				       .is_halted = copy->is_halted };
 	else if (copy->state == COPY_LOST)
@@ -179,6 +180,7 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	copy->is_cycling = fact->is_cycling;
 	copy->is_untold &= fact->state && !fact->is_maintained;
 	copy->promotion = fact->promotion;
+	copy->is_revoked = fact->is_left && (copy->is_revoked || has_ended);
 	if (fact->is_forgiven && !copy_is_barred_by_reset(copy))
 		copy->failures = 0;
 	/* S12: this machine has rebooted, or it is a clone and the original runs on. Only an operator knows which. */

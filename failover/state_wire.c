@@ -37,8 +37,8 @@ void state_out(struct bytes_out *out, const struct package_state *state)
 
 		if (is_blank(copy))
 			continue;
-		bytes_put8(out,
-			   (uint8_t)(copy->state | copy->is_cycling << 6 | copy->is_untold << 7));
+		bytes_put8(out, (uint8_t)(copy->state | copy->is_revoked << 5 |
+					  copy->is_cycling << 6 | copy->is_untold << 7));
 		bytes_put8(out, copy->failure);
 		bytes_put8(out, copy->failures);
 		bytes_put8(out, copy->lacks);
@@ -57,7 +57,8 @@ static int copy_in(struct bytes_in *in, struct copy *copy)
 	if (bytes_left(in) < COPY_BYTES)
 		return 0;
 	flags = bytes_get8(in);
-	copy->state = flags & 0x3f;
+	copy->state = flags & 0x1f;
+	copy->is_revoked = flags >> 5 & 1;
 	copy->is_cycling = flags >> 6 & 1;
 	copy->is_untold = flags >> 7;
 	copy->failure = bytes_get8(in);

@@ -71,7 +71,8 @@ struct copy {
 	uint8_t is_role_unsure; /* from maintenance, a detach or a restart until its role is checked */
 	uint8_t is_untold;  /* maintenance has begun, and its keeper has not confirmed that yet */
 	uint8_t is_cycling; /* it restarts an agent or a unit, which may be a mount; or waits to */
-	uint8_t spare[2];
+	uint8_t is_revoked; /* it has given up its disks, and may run until its machine has rebooted */
+	uint8_t spare;
 	int32_t promotion; /* no padding before it: copies are compared as bytes */
 };
 
@@ -79,6 +80,12 @@ struct copy {
 static inline int copy_is_barred_by_reset(const struct copy *copy)
 {
 	return copy->has_reset && copy->failures == COPY_BARRED;
+}
+
+/* S11: it has halted, and something of it may still use what its file names. */
+static inline int copy_may_have_left(const struct copy *copy)
+{
+	return copy->has_leftovers || copy->is_revoked;
 }
 
 struct package_state {

@@ -127,7 +127,8 @@ static int may_run(const json_t *package, const char *node)
 
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
 		if ((!node || member_is(copy, "name", node)) &&
-		    (member_is(copy, "state", "lost") || member_is_true(copy, "leftovers")))
+		    (member_is(copy, "state", "lost") || member_is_true(copy, "leftovers") ||
+		     member_is_true(copy, "revoked")))
 			return 1;
 	}
 	return node ? member_has(package, "on", node) : member_count(package, "on") > 0;
@@ -308,6 +309,11 @@ static void next_find(const json_t *package, char *next, size_t size)
 						   : "see holdfast package log %s",
 		 name);
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if (member_is_true(copy, "revoked"))
+			snprintf(next, size,
+				 "it may still run on %s: see holdfast status, and holdfast "
+				 "package log %s",
+				 member_text(copy, "name"), name);
 		if (member_is_true(copy, "leftovers"))
 			snprintf(next, size,
 				 "see holdfast package log %s; clear away what it has left, then "

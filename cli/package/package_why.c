@@ -119,6 +119,8 @@ static int why(struct admin *admin)
 			    name);
 	if (rc == 0 && package_proof_wait(admin, package, wait, sizeof wait))
 		output_line(&admin->out, STYLE_WARN, "%s: %s.", name, wait);
+	else if (rc == 0 && member_is(package, "state", "start_wait"))
+		output_line(&admin->out, STYLE_WARN, "%s: %s.", name, member_text(package, "why"));
 	json_decref(answer);
 	json_decref(survey);
 	return rc;

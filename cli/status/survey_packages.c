@@ -32,6 +32,13 @@ static void copy_look(struct survey *survey, const json_t *package, const json_t
 		snprintf(command, sizeof command, "clear it away, then: cmmodpkg -e -n %s", node);
 		tell(survey, package, cause,
 		     "that counts as a copy, and may hold up starts and promotions", command);
+	} else if (member_is_true(copy, "revoked")) {
+		snprintf(cause, sizeof cause, "it did not stop on %s, and has given up its disks",
+			 node);
+		snprintf(command, sizeof command,
+			 "reboot that node; if it stays off: cmmodpkg -e -n %s", node);
+		tell(survey, package, cause, "it may still run there, and its rivals wait",
+		     command);
 	} else if (member_is_true(copy, "unseen")) {
 		snprintf(cause, sizeof cause, "an earlier boot of %s ran it without the cluster",
 			 node);

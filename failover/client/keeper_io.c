@@ -35,7 +35,6 @@ static const struct field order_fields[] = {
 	FIELD(struct keeper_order, reset_service), FIELD(struct keeper_order, was_promoted),
 	FIELD(struct keeper_order, lock_sum),	   FIELD(struct keeper_order, is_diskless),
 	FIELD(struct keeper_order, is_baseless),   FIELD(struct keeper_order, detaches),
-	FIELD(struct keeper_order, is_base),	   FIELD(struct keeper_order, must_end),
 	FIELD(struct keeper_order, cycle),	   { 0 },
 };
 

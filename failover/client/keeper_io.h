@@ -30,10 +30,9 @@ struct keeper_order {
 	int is_maintained; /* watch, but neither restart nor fail */
 	int is_diskless;   /* its guarded disks are away, and its halt has had its time */
 	int is_baseless; /* it fails or halts, and a package that it needs has stopped first, or is in maintenance */
-	int is_base;	/* another package needs it on the same node */
-	int must_end;	/* others wait for its processes, so it is not enough to take its disks */
-	unsigned cycle; /* of the report: the last one for which its dependants have stopped */
-	int is_by_hand; /* no cluster runs: the operator's word stands for lease and lock */
+	int is_base;	   /* another package needs it on the same node */
+	unsigned cycle;	   /* of the report: the last one for which its dependants have stopped */
+	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
 	uint32_t lock_sum; /* of a start by hand: package_lock_sum() at that time */
 	int was_promoted;  /* when it was last detached; it is attached in that role */
 	unsigned detaches; /* how often COPY_DETACHED has been ordered */
@@ -51,17 +50,18 @@ struct keeper_report {
 	int fails_fast;		   /* the resource that failed has this setting */
 	int is_spared;		   /* that failure came in maintenance */
 	int has_leftovers;	   /* perhaps, even when HALTED: a script has not cleared up */
-	int is_revoked;		   /* its disks were taken from what did not stop */
-	int is_unleased;	   /* some of it is still detached, or as it was started by hand */
-	int is_role_unsure;	   /* as in struct copy */
-	int is_maintained;	   /* as in the last order that it has read */
-	int is_baseless;	   /* likewise */
-	unsigned detaches;	   /* of those in the order, how many it has read to be over */
-	unsigned cycle;	   /* the serial of the present restart of an agent or a unit; 0: none */
-	int is_alive;	   /* the keeper */
-	int is_unread;	   /* the report cannot be read, and STARTING stands in for it */
-	unsigned restarts; /* of all its resources together */
-	char text[256];	   /* what it does or waits for; or what has failed */
+	int is_left;	    /* it has halted by a revocation, and a resource has not stopped */
+	int is_revoked;	    /* its disks were taken from what did not stop */
+	int is_unleased;    /* some of it is still detached, or as it was started by hand */
+	int is_role_unsure; /* as in struct copy */
+	int is_maintained;  /* as in the last order that it has read */
+	int is_baseless;    /* likewise */
+	unsigned detaches;  /* of those in the order, how many it has read to be over */
+	unsigned cycle;	    /* the serial of the present restart of an agent or a unit; 0: none */
+	int is_alive;	    /* the keeper */
+	int is_unread;	    /* the report cannot be read, and STARTING stands in for it */
+	unsigned restarts;  /* of all its resources together */
+	char text[256];	    /* what it does or waits for; or what has failed */
 	char restart_why[256];			 /* of the last one */
 	char halted_service[CLUSTER_WORD_BYTES]; /* the first that cmhaltserv has halted */
 };

@@ -41,7 +41,7 @@ int alias_start_check(unsigned p, struct err *err)
 static int is_nowhere(unsigned p)
 {
 	FOR_EACH_NAMED_NODE (n)
-		if (copy_state_of(p, n) || packaged.world.states[p].copies[n].has_leftovers)
+		if (copy_state_of(p, n) || copy_may_have_left(&packaged.world.states[p].copies[n]))
 			return 0;
 	return 1;
 }

@@ -336,7 +336,8 @@ static int set(struct change *change)
 	FOR_EACH_NODE_OF (n, nodes) {
 		state->copies[n].is_disabled = !json_is_true(enabled);
 		if (json_is_true(enabled))
-			state->copies[n].failures = state->copies[n].is_halted = 0;
+			state->copies[n].failures = state->copies[n].is_halted =
+				state->copies[n].is_revoked = 0;
 	}
 	if (json_is_true(enabled))
 		leftovers_forget(state, !nodes && is_failover(change) ? ALL_NODES : nodes);

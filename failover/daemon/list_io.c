@@ -79,15 +79,16 @@ static json_t *copy_make(unsigned p, unsigned n, int is_listed)
 	const struct copy *copy = &packaged.world.states[p].copies[n];
 	const uint32_t threshold = MIN(packaged.world.packages[p]->threshold, COPY_BARRED);
 
-	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*}", "name",
-			 node_name(n), "up", packaged.incarnations[n] != 0, "state",
+	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+			 "name", node_name(n), "up", packaged.incarnations[n] != 0, "state",
 			 copy_state_word(copy_state_of(p, n)), "switching",
 			 is_listed && !copy->is_disabled && copy->failures < threshold, "failures",
 			 copy->failures == COPY_BARRED ? 1 : copy->failures, "failure",
 			 copy->failure ? failure_word(copy->failure) : NULL, "lacks",
 			 copy->lacks ? failure_word(copy->lacks) : NULL, "unseen",
 			 copy->is_unseen ? json_true() : NULL, "leftovers",
-			 copy->has_leftovers ? json_true() : NULL, "untold",
+			 copy->has_leftovers ? json_true() : NULL, "revoked",
+			 copy->is_revoked ? json_true() : NULL, "untold",
 			 copy->is_untold && copy->state != COPY_DETACHED ? json_true() : NULL,
 			 "unlisted", is_listed ? NULL : json_true());
 }
@@ -111,7 +112,8 @@ static json_t *copies_make(unsigned p, unsigned *listed)
 	/* S1: a node that has left the list may still have a copy, or what is left of one. */
 	FOR_EACH_NAMED_NODE (n)
 		if (!(*listed >> (n - 1) & 1) &&
-		    (copy_state_of(p, n) || packaged.world.states[p].copies[n].has_leftovers))
+		    (copy_state_of(p, n) ||
+		     copy_may_have_left(&packaged.world.states[p].copies[n])))
 			json_array_append_new(copies, copy_make(p, n, 0));
 	return copies;
 }

@@ -318,7 +318,7 @@ static int cluster_change_check(const json_t *request, struct err *err)
 					err, RC_STATE, "stop it, and apply again",
 					"GUARDED_DISK: cannot change while package %s is %s on %s",
 					name, copy_state_word(state), node_name(n));
-			if (packaged.world.states[p].copies[n].has_leftovers &&
+			if (copy_may_have_left(&packaged.world.states[p].copies[n]) &&
 			    json_object_get(json_object_get(request, "guards"), name))
 				return err_set(
 					err, RC_STATE,
@@ -347,7 +347,7 @@ static int cluster_change_check(const json_t *request, struct err *err)
 					       "move it away, or see holdfast package forget",
 					       "%s cannot be removed: package %s is %s there",
 					       node_name(n), name, copy_state_word(state));
-			if (packaged.world.states[p].copies[n].has_leftovers &&
+			if (copy_may_have_left(&packaged.world.states[p].copies[n]) &&
 			    json_object_get(json_object_get(request, "removed"), node_name(n)))
 				return err_set(
 					err, RC_STATE,

@@ -96,36 +96,13 @@ int machine_is_cycling(const struct local *local)
 	       local->order.wanted != COPY_HALTED && !local->report.failure;
 }
 
-static int excludes(const struct package *package, const struct package *other)
-{
-	for (unsigned d = 0; d < package->dependencies_count; d++)
-		if (package->dependencies[d].condition == NEEDS_DOWN &&
-		    strcmp(package->dependencies[d].package, other->name) == 0)
-			return 1;
-	return 0;
-}
-
-/* S11: a rival ejects nobody. And the keeper has the file of its start, which may have asked for less. */
-static int must_end(const struct package *package)
-{
-	if (!package_guards(package, packaged.world.conf))
-		return 0; /* it has no disks to take */
-	FOR_EACH_PACKAGE (p, &packaged.world)
-		if (excludes(package, packaged.world.packages[p]) ||
-		    excludes(packaged.world.packages[p], package))
-			return 1;
-	return package->waits_for_all;
-}
-
-/* S5: only its failure in the log keeps the package from starting elsewhere. The report is forgotten once that is committed. */
+/* S5: only its failure in the log keeps the package or its rivals from starting elsewhere.
+ * The report is forgotten once that is committed. */
 static int owes_failure(const struct local *local)
 {
-	/* Its node is about to leave and reboot, and that must count against the package. */
-	const int costs_node = local->report.is_revoked && packaged.world.is_quorate &&
-			       mono_is_never(local->order.stop_by);
 	struct err err;
 
-	return local->has_keeper && (local->report.has_leftovers || costs_node) &&
+	return local->has_keeper && (local->report.has_leftovers || local->report.is_left) &&
 	       !local->order.is_by_hand &&
 	       (!packaged.world.is_quorate || mirror_find(local->name, &err) >= 0);
 }
@@ -152,7 +129,8 @@ static void removed_local_forget(struct local *local)
 	local->has_keeper = 0;
 }
 
-/* The end of this node says nothing of a copy that the log shows detached. But a halt does not wait long for the log. */
+/* The end of this node says nothing of a copy that the log shows detached, nor of a stop that has failed.
+ * But a halt does not wait long for the log. */
 static int owes_stop(const struct local *local)
 {
 	struct err err;
@@ -162,7 +140,9 @@ static int owes_stop(const struct local *local)
 	    !packaged.world.is_quorate)
 		return 0;
 	p = mirror_find(local->name, &err);
-	return p >= 0 && packaged.world.states[p].copies[packaged.self].state == COPY_DETACHED &&
+	return p >= 0 &&
+	       (local->report.halt_failure ||
+		packaged.world.states[p].copies[packaged.self].state == COPY_DETACHED) &&
 	       !is_due(mono_add_ms(local->changed_at, STOP_OWED_MS));
 }
 
@@ -361,6 +341,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		fact->must_rest = !turn_is_due(mono_add_ms(lease.again_at, REST_MS));
 	else if (fact->state == COPY_HALTED && drop_ins_delay(package))
 		fact->must_rest = 1;
+	fact->is_left = (uint8_t)local->report.is_left;
 	fact->is_revoked = local->has_keeper && local->report.is_revoked &&
 			   mono_is_never(local->order.stop_by);
 	/* What goes wrong by hand, or when the lease ends, says nothing of the package, unless something is left. */
@@ -563,7 +544,9 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 			packaged.rest_until = mono_add_ms(clock_now(), REST_MS);
 			return;
 		}
-		keeper_forget(local->name);
+		/* That report tells the next packaged that this machine has not rebooted. */
+		if (!local->report.is_left)
+			keeper_forget(local->name);
 		local->has_keeper = 0;
 	} else if (order.wanted != COPY_HALTED) {
 		if (action == TURN_PROMOTE)
@@ -575,7 +558,6 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		order.wanted = action == TURN_ATTACH && order.was_promoted ? COPY_PROMOTED
 									   : orders[action].wanted;
 		order.halt_reason = halt_reason_of(local, &packaged.world.states[p]);
-		order.must_end = must_end(packaged.world.packages[p]);
 		order.is_maintained = is_maintained_here(p);
 		if (machine_order(local, &order, &err) == 0)
 			tell(local, DAEMON_INFO, orders[action].verb, why);
@@ -727,9 +709,7 @@ static void orders_update(void)
 		order.proven |= plan_proven(&packaged.world, p);
 		order.is_maintained = is_maintained_here(p);
 		order.is_base = is_base(p);
-		order.must_end = must_end(packaged.world.packages[p]);
 		if (order.proven != local->order.proven || order.is_base != local->order.is_base ||
-		    order.must_end != local->order.must_end ||
 		    order.is_maintained != local->order.is_maintained)
 			machine_order(local, &order, &err);
 	}

@@ -126,7 +126,7 @@ struct keep_order {
 	const char *reset_service;
 	int is_diskless, is_baseless;
 	unsigned detaches;
-	int is_base, must_end;
+	int is_base;
 	unsigned cycle;
 };
 

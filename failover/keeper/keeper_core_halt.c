@@ -58,7 +58,7 @@ static int may_finish(const struct keeper_core *core, unsigned item)
 /* S5: is it harmless without its disks? */
 static int is_revocable(const struct keeper_core *core, unsigned item)
 {
-	return core->is_guarded && !core->package->waits_for_all && !core->order.must_end &&
+	return core->is_guarded && !core->package->waits_for_all &&
 	       !(core->needs[item] & ~(unsigned)PROVEN_DATA);
 }
 

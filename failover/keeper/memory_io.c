@@ -195,6 +195,9 @@ int report_save(const struct keeper_core *core)
 					.restarts = core->run.restarts };
 	json_t *record, *resources = json_array();
 
+	for (unsigned i = 0; report.is_revoked && report.state == COPY_HALTED && i <= core->count;
+	     i++)
+		report.is_left |= core->items[i].is_touched;
 	keep_text(core, report.text);
 	snprintf(report.restart_why, sizeof report.restart_why, "%s", core->restart_why);
 	for (unsigned i = core->count; i > 0; i--)

@@ -777,22 +777,37 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 guest_add() {
 	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/on ;; stop) [ ! -e /run/on ] ;; monitor) [ -e /run/on ] || exit 7 ;; esac' >guest
 	chmod 755 guest
-	on a holdfast package add db --node a --node b --set "script_log_file=$PWD/db.log" --agent "ocf:$PWD/guest" --set agent_disks_only=yes "$@"
+	on a holdfast package add db --node a --node b --set "script_log_file=$PWD/db.log" --agent "ocf:$PWD/guest" --set agent_disks_only=yes
 }
 
-@test "S11: a rival waits for the processes of a copy that does not stop" {
+@test "S11: a copy that has given up its disks fails each stop, and a rival waits for its reboot" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
-	guest_add --set halt_failure_policy=block
-	must a package-apply '"texts":["package_name rival\nnode_name b\npriority 10\ndependency_name d\ndependency_condition db = down\ndependency_location all_nodes\n"]'
-	eventually db_says b '.nodes[0].state | . == "blocked" or . == "halted"'
-	db_says b '.nodes[0].state == "blocked"'
-}
-
-@test "S1: a stop that has cost its disks is told before its node leaves" {
-	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	guest_add
 	run -1 on b holdfast package stop db
-	db_says b '.nodes[0].failure == "halt"'
+	await a .ejected
+	run -1 on b holdfast package stop db
+	status_says b 'has given up its disks'
+	must b package-apply '"texts":["package_name rival\nnode_name b\npriority 10\ndependency_name d\ndependency_condition db = down\ndependency_location all_nodes\n"]'
+	run on b holdfast package why rival
+	[[ $output == *'db may still run on a'* ]]
+	nodes power off a
+	nodes power on a
+	on b holdfast package start -t 120 rival
+	on b holdfast package stop db
+}
+
+@test "S11: under takeover_proof all it waits itself, until the admin's word" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	guest_add
+	on a holdfast package show --file db | sed '/^takeover_proof/d; /^package_name/a takeover_proof all' | install -m 600 /dev/stdin db.conf
+	on a holdfast package add --replace db.conf
+	must b package-move '"name":"db"'
+	await a .ejected
+	eventually db_says b '.nodes[0].revoked'
+	run on b holdfast package why db
+	[[ $output == *'db may still run on a'* ]]
+	on b cmmodpkg -e -n a db
+	eventually db_says b '.on == ["b"]'
 }
 
 @test "S1: a disk that has not answered cannot be taken from anything" {

@@ -533,14 +533,24 @@ static void the_lease_stays_until_the_log_knows_of_a_revoked_copy(void **state)
 	lease_renew(3600000);
 	copy_runs();
 	db->order.wanted = COPY_HALTED;
-	db->report = (struct keeper_report){ .state = COPY_HALTED, .is_revoked = 1 };
-	machine_fact(0, &fact);
-	assert_true(fact.is_revoked);
+	db->report = (struct keeper_report){ .halt_failure = FAILURE_HALT };
+	db->changed_at = mono_add_ms(clock_now(), 3600000);
 	machine_settle();
 	assert_false(has_left_lease);
-	db->report.is_revoked = 0;
+	db->report.is_revoked = db->report.is_left = 1;
+	packaged.world.is_quorate = 0;
+	machine_settle();
+	assert_false(has_left_lease);
+	packaged.world.is_quorate = 1;
+	machine_fact(0, &fact);
+	assert_true(fact.is_revoked);
+	machine_act(0, TURN_FORGET, "");
 	machine_settle();
 	assert_true(has_left_lease);
+	machine_fact(0, &fact);
+	assert_true(fact.is_left);
+	assert_false(keeper_lacks("db", ""));
+	db->report = (struct keeper_report){ 0 };
 	packaged.clusterd.client = NULL;
 	attach.answered(NULL, NULL, &(struct err){ .rc = RC_UNREACHABLE });
 }
