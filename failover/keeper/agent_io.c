@@ -575,6 +575,11 @@ static int is_surely_stopped(struct agent *agent)
 	return agent_look(agent, 0, &ignored) == OCF_NOT_RUNNING && !agent->is_unsure;
 }
 
+static int is_running(int status)
+{
+	return status == OCF_SUCCESS || status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED;
+}
+
 /* Many an init script takes any process of a name for its daemon, and every user can start one. */
 static int agent_stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
@@ -612,7 +617,7 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 	if (resource->agent.is_stop_trusted || strcmp(basename(agent.path), "aws-vpc-route53") == 0)
 		return 0;
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
-	if (status == OCF_SUCCESS || status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED) {
+	if (is_running(status)) {
 		/* If systemd has brought it back, the next try succeeds. */
 		unit_stray_stop(resource_use(resource).unit, &ignored);
 		err_set(err, RC_STATE,
@@ -629,6 +634,18 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 		"its stop has succeeded, but its monitor %s",
 		status == RC_TIMEOUT ? "does not answer in time" : "ends with no status of OCF");
 	return STOP_UNCONFIRMED;
+}
+
+void agent_end_await(const struct keeper *keeper, const struct resource *resource, mono_t until)
+{
+	enum { AGAIN_MS = 500 };
+	struct agent agent;
+	struct err ignored;
+
+	agent_prepare(&agent, keeper, resource);
+	agent.limit_ms = resource->monitor_ms;
+	while (mono_before(clock_now(), until) && is_running(agent_look(&agent, 0, &ignored)))
+		clock_sleep_until(mono_min(until, mono_add_ms(clock_now(), AGAIN_MS)));
 }
 
 /* A stop that hangs is no longer in the way once the processes are killed. S11: but the monitor may see only those, so an agent

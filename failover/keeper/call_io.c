@@ -126,7 +126,7 @@ static int group_choose(const struct keeper *keeper, const struct resource *reso
 	if (!runs_scripts(resource))
 		return 0;
 	rc = group_ensure(group, err);
-	if (rc && call == CALL_STOP) {
+	if (rc && (call == CALL_STOP || call == CALL_DRAIN)) {
 		group_derive(keeper->group, item, 0, group);
 		rc = group_ensure(group, err);
 	}
@@ -197,6 +197,12 @@ static mono_t call_until(const struct keeper_core *core, const struct keep_item 
 		       : it->until;
 }
 
+/* The admin may have started its daemon by hand. Then only the monitor sees that, also where its stop is trusted. */
+static int may_have_stray(const struct resource *resource, const struct keep_item *it)
+{
+	return resource->kind == RESOURCE_AGENT && it->is_unconfirmed && it->has_daemon;
+}
+
 /* Many a stop only sends a signal, and its daemon saves its data after that. OUTCOME_DONE: nothing is to be waited for. */
 static enum keep_outcome remains_look(const struct keeper *keeper, const struct keeper_core *core,
 				      unsigned item, int rc)
@@ -205,31 +211,40 @@ static enum keep_outcome remains_look(const struct keeper *keeper, const struct 
 	const struct keep_item *it = &core->items[item];
 	char group[GROUP_NAME_BYTES];
 
-	group_derive(keeper->group, item, 1, group);
-	if (!runs_scripts(resource) || (rc && rc != STOP_STILL_SEEN) || it->must_drain ||
-	    group_looks_empty(group))
+	if (!runs_scripts(resource) || (rc && rc != STOP_STILL_SEEN) || it->must_drain)
 		return OUTCOME_DONE;
-	keeper_say("%s: its stop has left processes; let it wait for their end", resource->name);
+	group_derive(keeper->group, item, 1, group);
+	if (!group_looks_empty(group))
+		keeper_say("%s: its stop has left processes; let it wait for their end",
+			   resource->name);
+	else if (rc == 0 && !(may_have_stray(resource, it) && resource->agent.is_stop_trusted))
+		return OUTCOME_DONE;
 	if (!keep_may_drain(core))
 		return OUTCOME_DONE;
 	return rc ? OUTCOME_ENDING : OUTCOME_LINGERS;
 }
 
-/* A second signal may hurry a daemon, so that comes later. The keeper ends this at the deadline. */
+/* A signal may hurry a daemon, or upset the order in which it stops its children. So that comes late.
+ * The keeper ends this at the deadline. */
 static void remains_drain(const struct keeper *keeper, const struct keeper_core *core,
 			  unsigned item)
 {
 	enum { QUIET_MS = 2000, FAILED_QUIET_MS = 100 };
+	const struct resource *resource = &keeper->package->resources[item - 1];
+	const struct keep_item *it = &core->items[item];
 	const int is_planned = core->run.phase == COPY_HALTING && !core->run.failure;
-	const int64_t ms = MIN(mono_left_ms(core->now, core->items[item].until) / 2,
-			       is_planned ? QUIET_MS : FAILED_QUIET_MS);
+	const mono_t half = mono_add_ms(core->now, mono_left_ms(core->now, it->until) / 2);
 	char group[GROUP_NAME_BYTES];
 
 	group_derive(keeper->group, item, 1, group);
-	if (program_await_end(group, 0, mono_add_ms(core->now, ms)))
+	if (!it->has_stopped || may_have_stray(resource, it))
+		agent_end_await(keeper, resource, group_looks_empty(group) ? MONO_NEVER : half);
+	if (program_await_end(group, 0,
+			      mono_min(half, mono_add_ms(clock_now(),
+							 is_planned ? QUIET_MS : FAILED_QUIET_MS))))
 		return;
 	keeper_say("%s: its processes get SIGTERM, and SIGKILL if this drain is cut short",
-		   keeper->package->resources[item - 1].name);
+		   resource->name);
 	group_signal(group, SIGTERM);
 	group_signal(group, SIGCONT);
 	program_await_end(group, 0, MONO_NEVER);
@@ -327,9 +342,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	if (it->call == CALL_KILL || it->call == CALL_CLEAR ||
 	    (it->call == CALL_STOP && it->is_midway) || has_orphaned_tools(keeper, resource, it))
 		item_clear(keeper, item);
-	if (it->call == CALL_DRAIN)
-		remains_drain(keeper, core, item);
-	if (it->call == CALL_CLEAR || it->call == CALL_DRAIN)
+	if (it->call == CALL_CLEAR)
 		return OUTCOME_DONE;
 	if ((it->call == CALL_START &&
 	     optional(driver_of(resource)->start_begin, keeper, resource, err)) ||
@@ -343,6 +356,10 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	/* S11: writes by io_uring could outlast the group. */
 	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
 		confine_late_writes();
+	if (it->call == CALL_DRAIN) {
+		remains_drain(keeper, core, item);
+		return OUTCOME_DONE;
+	}
 	if (it->call == CALL_START && is_program(resource))
 		unit_handover_start();
 	daemons_wait_allow(core, item);

@@ -28,6 +28,9 @@ enum {
 
 resource_call agent_promote, agent_demote, agent_check_promoted;
 
+/* Wait while its monitor says that it runs. */
+void agent_end_await(const struct keeper *keeper, const struct resource *resource, mono_t until);
+
 /* What its monitor says before a start. `limit_ms` may be 0. It needs program_environment(), and adds to that. */
 enum agent_sight {
 	AGENT_ABSENT, /* or it cannot work on this node */

@@ -135,7 +135,7 @@ teardown_file() { box_down; }
 
 @test "S11: an init script that sees a process outside its control group has a failed halt, and is not blocked" {
 	agent alike 'kill "$(<pid)"; [ ! -e stuck ]'
-	start 'agent_name x' 'agent_type lsb:alike'
+	start 'agent_name x' 'agent_type lsb:alike' 'agent_halt_timeout 2'
 	await 'running*'
 	touch "$T/stuck"
 	ask tell halted
@@ -146,7 +146,7 @@ teardown_file() { box_down; }
 
 @test "the same holds if its stop says that all is well" {
 	agent content 'kill "$(<pid)"; true'
-	start 'agent_name x' 'agent_type heartbeat:content'
+	start 'agent_name x' 'agent_type heartbeat:content' 'agent_halt_timeout 2'
 	await 'running*'
 	touch "$T/stuck"
 	ask tell halted
@@ -214,7 +214,7 @@ teardown_file() { box_down; }
 	script record 'case $1 in start) touch on ;; monitor) [ -e on ] || exit 7 ;; esac'
 	for trust in yes yes no; do
 		[ $trust = yes ] || rm "$T/on"
-		start 'agent_name x' "agent_type ocf:$T/record" "agent_trust_stop $trust"
+		start 'agent_name x' "agent_type ocf:$T/record" "agent_trust_stop $trust" 'agent_halt_timeout 2'
 		await 'running*'
 		if [ $trust = yes ]; then halt; else halt 'none halt'; fi
 	done
@@ -364,7 +364,7 @@ odd_monitor() {
 
 @test "S1: neither a promotion nor a stop counts that the monitor contradicts" {
 	script liar 'case $1 in start) touch on ;; stop) [ -e high ] || rm on ;;' 'monitor) [ ! -e high ] || exit 8; [ -e on ] || exit 7 ;; esac'
-	start 'package_type promotable' 'agent_name x' "agent_type ocf:$T/liar"
+	start 'package_type promotable' 'agent_name x' "agent_type ocf:$T/liar" 'agent_halt_timeout 2'
 	await 'running*'
 	ask tell promoted
 	await 'failing*'

@@ -370,7 +370,7 @@ hasty_start() {
 	start "$@"
 	await 'running*'
 	ask tell halted
-	eventually logged 'get SIGTERM\|is halted'
+	eventually logged ': drain$\|is halted'
 }
 
 @test "a daemon may save its data after the stop of its agent has returned" {
@@ -388,6 +388,19 @@ hasty_start() {
 	[ -e "$T/saved" ]
 }
 
+@test "what only the monitor sees is waited for too" {
+	script remote 'case $1 in start) touch on ;; monitor) [ -e on ] || exit 7 ;; esac'
+	start 'agent_name a' "agent_type ocf:$T/remote"
+	await 'running*'
+	ask tell halted
+	eventually logged ': drain$\|is halted'
+	: >"$T/trace"
+	eventually awk 'END { exit NR < 3 }' "$T/trace"
+	run ! grep stop "$T/trace"
+	rm "$T/on"
+	await 'halted none none*'
+}
+
 @test "S11: one that does not end is killed, and the next stop has lost no time" {
 	script next
 	hasty_start "external_script $T/next" "external_script $T/hasty" 'halt_script_timeout 8'
@@ -398,6 +411,7 @@ hasty_start() {
 
 @test "a killed keeper or drain repeats no script" {
 	hasty_start "external_script $T/hasty"
+	eventually logged 'get SIGTERM'
 	call_kill
 	keeper_kill
 	ask adopt halted

@@ -90,6 +90,11 @@ enum group_left group_kill(const char *name)
 
 /* ---- the rest of the keeper ---- */
 
+void agent_end_await(const struct keeper *of, const struct resource *resource, mono_t until)
+{
+	(void)of, (void)resource, (void)until;
+}
+
 int program_await_end(const char *group, int kills, mono_t until)
 {
 	(void)until;
