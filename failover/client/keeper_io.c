@@ -263,7 +263,7 @@ unsigned keeper_leftovers(const char *name, unsigned self)
 	    (stat(cluster_file_path(path, "packages"), &folder) == 0 &&
 	     folder.st_mode & KEEPER_UNSAVED_MODE))
 		return UINT16_MAX;
-	if (keeper_read(name, &report, NULL) == 0 && report.has_leftovers)
+	if (keeper_read(name, &report, NULL) == 0 && (report.has_leftovers || report.is_left))
 		nodes |= 1U << (self - 1);
 	return nodes;
 }

@@ -50,7 +50,7 @@ struct keeper_report {
 	int fails_fast;		   /* the resource that failed has this setting */
 	int is_spared;		   /* that failure came in maintenance */
 	int has_leftovers;	   /* perhaps, even when HALTED: a script has not cleared up */
-	int is_left;	    /* it has halted by a revocation, and a resource has not stopped */
+	int is_left; /* it has halted by a revocation, and a resource or a user of its disks is left */
 	int is_revoked;	    /* its disks were taken from what did not stop */
 	int is_unleased;    /* some of it is still detached, or as it was started by hand */
 	int is_role_unsure; /* as in struct copy */

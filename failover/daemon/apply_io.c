@@ -118,23 +118,15 @@ static int values_check(struct change *change, const struct package *old, unsign
 	return 0;
 }
 
-/* The first node where something may be left; NULL: none. */
-static const char *left_on(const struct package_state *state)
-{
-	FOR_EACH_NAMED_NODE (n)
-		if (copy_may_have_left(&state->copies[n]))
-			return node_name(n);
-	return NULL;
-}
-
 /* S11: the file must go on naming what may be left, too. */
 static int leftovers_check(struct change *change, const struct package *old, unsigned p)
 {
-	const char *node = left_on(&change->world.states[p]);
-	const struct resource *it = node ? first_unnamed(old, brought[p]) : NULL;
+	const int left = mirror_leftovers(&change->world.states[p]);
+	const struct resource *it = left ? first_unnamed(old, brought[p]) : NULL;
+	const char *node = left ? node_name((unsigned)__builtin_ffs(left)) : "";
 	char next[sizeof change->err.next];
 
-	if (!it && (!node || old->type == brought[p]->type))
+	if (!it && (!left || old->type == brought[p]->type))
 		return 0;
 	snprintf(next, sizeof next, "clear it away, then: cmmodpkg -e -n %s %s", node, old->name);
 	return err_set(&change->err, RC_STATE, next,

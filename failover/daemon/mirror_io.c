@@ -78,7 +78,7 @@ int mirror_leftovers(const struct package_state *state)
 	int nodes = 0;
 
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
-		if (state->copies[n].has_leftovers)
+		if (copy_may_have_left(&state->copies[n]))
 			nodes |= 1 << (n - 1);
 	return nodes;
 }

@@ -49,6 +49,7 @@ static struct {
 	enum wish wish;
 	enum mark mark;
 	int is_ending, is_doomed, is_unreserved, is_refusal_told;
+	int is_ejected;
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
 	int is_written; /* `lockd --free` has succeeded since the wish */
 	struct err why;
@@ -301,6 +302,7 @@ static void answer_take(const json_t *line)
 	if (was_detach && rc == 0) {
 		end_as(HOLD_NONE);
 	} else if (hold.wish == WISH_REVOKE && member_is(line, "state", "revoked")) {
+		hold.is_ejected = 1;
 		mark_set(MARK_NONE);
 		end_as(HOLD_NONE);
 	} else if (hold.wish == WISH_RELEASE || hold.wish == WISH_REVOKE) {
@@ -631,6 +633,11 @@ int hold_is_ending(void)
 int hold_is_unreserved(void)
 {
 	return hold.is_unreserved;
+}
+
+int hold_is_ejected(void)
+{
+	return hold.is_ejected;
 }
 
 void hold_release(const struct keeper *keeper)

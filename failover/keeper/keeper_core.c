@@ -531,6 +531,7 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 		core->lock = event->lock;
 		core->is_doomed = event->is_doomed;
 		core->run.is_unreserved |= event->is_unreserved;
+		core->run.is_left |= event->is_ejected;
 		keep_word(core->lock_why, "%s", event->text);
 		/* That is no failure of the package. packaged may have seen only the renewal, and order nothing. */
 		if (event->is_ending &&

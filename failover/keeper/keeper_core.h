@@ -55,7 +55,7 @@ enum keep_outcome {
 	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
 	OUTCOME_TAKEN,	   /* a start has failed, for another machine has the address */
 	OUTCOME_LINGERS,   /* a stop has succeeded, and has left processes */
-	OUTCOME_ENDING,	   /* the same, but its monitor says that it still runs */
+	OUTCOME_ENDING,	   /* after a stop its monitor says that it still runs */
 	OUTCOMES,
 };
 
@@ -111,6 +111,7 @@ struct keep_run {
 	char why[KEEP_TEXT_BYTES], halt_why[KEEP_TEXT_BYTES];
 	int is_unreserved; /* any grant has said so; a lockd that has restarted may not know */
 	int is_revoked;	   /* it has given up its lock by ACT_REVOKE, or tries to */
+	int is_left; /* that has ended its halt, with a resource or a user of its disks still there */
 	unsigned
 		cycles; /* a cycle is the restart of an agent or a unit, with all that follows it */
 	int is_cycling;
@@ -155,6 +156,7 @@ struct keep_event {
 	enum keep_lock lock;
 	int is_ending;	   /* the lock, with the lease */
 	int is_doomed;	   /* lockd kills what runs in the control group, also what starts there */
+	int is_ejected;	   /* by its own revocation */
 	int is_unreserved; /* one of its disks cannot reserve */
 	const char *text;
 	struct keep_order order;

@@ -251,6 +251,8 @@ static void lock_await(struct keeper_core *core)
 	}
 	if (core->lock == LOCK_NONE || core->lock == LOCK_LOST) {
 		core->run.phase = COPY_HALTED;
+		for (unsigned i = 0; i <= core->count; i++)
+			core->run.is_left |= core->items[i].is_touched;
 		return;
 	}
 	keep_word(core->doing, "gives up its lock%s%s", *core->lock_why ? ": " : "",

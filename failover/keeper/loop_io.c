@@ -130,6 +130,7 @@ static struct keep_event lock_event(void)
 				    .is_ending = hold_is_ending(),
 				    .is_doomed = hold_is_doomed(),
 				    .is_unreserved = hold_is_unreserved(),
+				    .is_ejected = hold_is_ejected(),
 				    .text = why.text };
 }
 

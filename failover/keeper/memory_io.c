@@ -13,13 +13,28 @@
 #define ITEM(member) FIELD(struct keep_item, member)
 
 static const struct field run_fields[] = {
-	RUN(phase),	    RUN(failure),    RUN(halt_failure),
-	RUN(fails_fast),    RUN(is_rough),   RUN(is_blocked),
-	RUN(is_attaching),  RUN(is_by_hand), RUN(start_spent_ns),
-	RUN(halt_until),    RUN(resets),     RUN(restarts),
-	RUN(why),	    RUN(halt_why),   RUN(has_leftovers),
-	RUN(is_unreserved), RUN(is_revoked), RUN(cycles),
-	RUN(is_cycling),    RUN(is_spared),  { 0 },
+	RUN(phase),
+	RUN(failure),
+	RUN(halt_failure),
+	RUN(fails_fast),
+	RUN(is_rough),
+	RUN(is_blocked),
+	RUN(is_attaching),
+	RUN(is_by_hand),
+	RUN(start_spent_ns),
+	RUN(halt_until),
+	RUN(resets),
+	RUN(restarts),
+	RUN(why),
+	RUN(halt_why),
+	RUN(has_leftovers),
+	RUN(is_unreserved),
+	RUN(is_revoked),
+	RUN(cycles),
+	RUN(is_cycling),
+	RUN(is_spared),
+	RUN(is_left),
+	{ 0 },
 };
 
 static const struct field item_fields[] = {
@@ -185,6 +200,7 @@ int report_save(const struct keeper_core *core)
 					.is_spared = core->run.is_spared,
 					.has_leftovers = core->run.has_leftovers,
 					.is_revoked = core->run.is_revoked,
+					.is_left = core->run.is_left,
 					.is_unleased = keep_is_unleased(core),
 					.is_role_unsure = keep_is_role_unsure(core),
 					.is_maintained = core->order.is_maintained,
@@ -195,9 +211,6 @@ int report_save(const struct keeper_core *core)
 					.restarts = core->run.restarts };
 	json_t *record, *resources = json_array();
 
-	for (unsigned i = 0; report.is_revoked && report.state == COPY_HALTED && i <= core->count;
-	     i++)
-		report.is_left |= core->items[i].is_touched;
 	keep_text(core, report.text);
 	snprintf(report.restart_why, sizeof report.restart_why, "%s", core->restart_why);
 	for (unsigned i = core->count; i > 0; i--)

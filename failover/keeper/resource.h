@@ -98,6 +98,9 @@ int hold_has_news(void);
 /* Is there a guarded disk that cannot reserve? That is known once the lock is held. */
 int hold_is_unreserved(void);
 
+/* Has lockd answered hold_revoke() so that this node counts as ejected? */
+int hold_is_ejected(void);
+
 /* Each leads to HOLD_NONE, after which another node may take the guarded disks. The first frees the devices. The second
  * is for when that fails: it takes the disks from whatever is left (S11); RC_UNSUPPORTED: they are not all guarded.
  * A release without lockd may end in HOLD_LOST: the key stays on the disks. */

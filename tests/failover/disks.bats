@@ -574,17 +574,21 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	writes a
 }
 
+# No process has a descriptor that is on its way through a socket.
+mount_pin() {
+	on a /usr/bin/python3 -Sc 'if True:
+		import os, socket, time
+		ends, file = socket.socketpair(), os.open("/run/db", os.O_RDONLY)
+		socket.send_fds(ends[0], [b"."], [file])
+		os.close(file)
+		os.fork() or time.sleep(600)' &>/dev/null
+}
+
 @test "a mount that cannot be ended loses its disk" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
 	db_add 'halt_script_timeout 2' 'fs_umount_retry_count 0'
 	runs_on a
-	# No process has a descriptor that is on its way through a socket.
-	on a /usr/bin/python3 -Sc 'if True:
-		import os, socket, time
-		ends, file = socket.socketpair(), os.open("/run/db/rows", os.O_RDONLY)
-		socket.send_fds(ends[0], [b"."], [file])
-		os.close(file)
-		os.fork() or time.sleep(600)' &>/dev/null
+	mount_pin
 	must a package-move '"name":"db"'
 	runs_on b
 	await a .ejected
@@ -790,10 +794,23 @@ guest_add() {
 	must b package-apply '"texts":["package_name rival\nnode_name b\npriority 10\ndependency_name d\ndependency_condition db = down\ndependency_location all_nodes\n"]'
 	run on b holdfast package why rival
 	[[ $output == *'db may still run on a'* ]]
+	[ "$(nodes ask b package-leftovers '"name":"db"' | jq .nodes)" = 1 ]
+	on b cmgetconf | sed '/^GUARDED_DISK/s/db/other/' | install -m 600 /dev/stdin unguarded.conf
+	run ! on b cmapplyconf -f -C unguarded.conf
+	[[ $output == *'left something'* ]]
 	nodes power off a
 	nodes power on a
 	on b holdfast package start -t 120 rival
 	on b holdfast package stop db
+}
+
+@test "S11: so it does if only a mount by hand keeps its disk" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db -- sleep 900
+	on a mount --mkdir /dev/shared/db /run/db
+	mount_pin
+	run -1 on b holdfast package stop db
+	db_says b '.nodes[0].revoked'
 }
 
 @test "S11: under takeover_proof all it waits itself, until the admin's word" {

@@ -93,6 +93,25 @@ static void the_start_of_a_guest_finishes_or_leaves_something(void **state)
 	}
 }
 
+static void each_stop_has_its_drain_until_the_lease_ends(void **state)
+{
+	(void)state;
+	running(AGENT "agent_restart 9\n", 0);
+	THEN(after(60000), "check1");
+	THEN(FAILS(1), "stop1");
+	THEN(ends(1, OUTCOME_LINGERS), "drain1");
+	THEN(DONE(1), "stop1");
+	THEN(DONE(1), "start1");
+	DONE(1);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	assert_false(core.items[1].must_drain || core.items[1].has_stopped);
+	THEN(ends(1, OUTCOME_LINGERS), "drain1");
+	order.stop_by = mono_add_ms(now, 3600000);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "cancel1");
+	THEN(FAILS(1), "stop1");
+	assert_false(core.run.halt_failure);
+}
+
 static void a_base_restarts_an_agent_after_its_dependants(void **state)
 {
 	(void)state;
@@ -907,6 +926,7 @@ int main(void)
 		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
 		cmocka_unit_test(only_the_first_service_goes_ahead),
 		cmocka_unit_test(the_start_of_a_guest_finishes_or_leaves_something),
+		cmocka_unit_test(each_stop_has_its_drain_until_the_lease_ends),
 		cmocka_unit_test(a_base_restarts_an_agent_after_its_dependants),
 		cmocka_unit_test(maintenance_does_not_end_a_restart_that_fails),
 		cmocka_unit_test(a_start_that_fails_in_maintenance_stays_spared),

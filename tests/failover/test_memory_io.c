@@ -43,6 +43,7 @@ static void every_flag_of_an_item_is_handed_on(void **state)
 	former.core.run = (struct keep_run){ .fails_fast = 1,
 					     .has_leftovers = 1,
 					     .is_rough = 1,
+					     .is_left = 1,
 					     .is_blocked = 1,
 					     .is_attaching = 1,
 					     .is_by_hand = 1,
