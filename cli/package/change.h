@@ -54,6 +54,9 @@ int change_await(struct admin *admin, const json_t *names, const json_t *before,
 unsigned change_tell(struct admin *admin, const json_t *names, const json_t *before,
 		     const json_t *now);
 
+/* Is this subnet, or that of this address, up on that node? 1 or 0; -1: it does not tell. */
+int change_has_link(const char *node, const char *ip);
+
 /* What both front ends ask alike. */
 int change_move(struct admin *admin, const char *name);
 int change_delete(struct admin *admin, const char *name);

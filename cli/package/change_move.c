@@ -103,8 +103,7 @@ static int step_check(struct admin *admin, const json_t *step)
 			  missed);
 }
 
-/* 1 or 0; -1: that node does not tell. */
-static int has_link(const char *node, const char *ip)
+int change_has_link(const char *node, const char *ip)
 {
 	json_t *answer = NULL;
 	struct err ignored;
@@ -132,7 +131,7 @@ static int links_check(struct admin *admin, const json_t *survey, const json_t *
 		const struct resource *it = &package->resources[r];
 
 		if (it->kind == RESOURCE_ADDRESS && !it->ip.standby &&
-		    has_link(to, it->name) == 0 && has_link(from, it->name) == 1)
+		    change_has_link(to, it->name) == 0 && change_has_link(from, it->name) == 1)
 			return ADMIN_FAIL(
 				admin, RC_STATE, "mend the link first; see holdfast status",
 				"package %s: cannot move now (the network of %s is down on %s)",

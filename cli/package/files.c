@@ -471,19 +471,55 @@ int files_check_alone(struct admin *admin, const struct cluster_conf *conf)
 			      &admin->err);
 }
 
-/* It only informs, so its failure refuses nothing. */
-static void changes_tell(struct admin *admin)
+/* A subnet counts at once, so a mistyped one would stop what runs. `on`: the nodes of its copies. */
+static int subnets_check(struct admin *admin, const struct package *package, const json_t *on)
 {
-	struct err ignored;
-	json_t *survey = packages_survey(admin->status, NULL, &ignored);
+	int rc = 0;
 
+	for (size_t i = 0; rc == 0 && package->subnets_count && i < json_array_size(on); i++) {
+		const char *node = json_string_value(json_array_get(on, i));
+		struct err ignored;
+		json_t *here = package_here(package->name, node, &ignored);
+
+		for (unsigned s = 0; rc == 0 && s < package->subnets_count; s++)
+			if (!member_named(here, "subnets", package->subnets[s]) &&
+			    change_has_link(node, package->subnets[s]) == 0)
+				rc = ADMIN_FAIL(admin, RC_STATE,
+						"check it and its link, or stop the package first",
+						"package %s: runs on %s, where monitored_subnet %s "
+						"is not up",
+						package->name, node, package->subnets[s]);
+		json_decref(here);
+	}
+	return rc;
+}
+
+/* It only informs, so its failure refuses nothing. */
+static void changes_tell(struct admin *admin, const json_t *survey)
+{
 	for (size_t i = 0; i < files.count; i++)
 		if (member_named(survey, "packages", files.packages[i]->name) &&
 		    differences_tell(admin, files.packages[i]))
 			admin_say(admin, "note",
 				  "note: what changes in package %s is not known: %s",
 				  files.packages[i]->name, admin->err.text);
+}
+
+static int changes_check(struct admin *admin)
+{
+	struct err ignored;
+	json_t *survey = packages_survey(admin->status, NULL, &ignored);
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < files.count; i++) {
+		const json_t *now = member_named(survey, "packages", files.packages[i]->name);
+
+		rc = subnets_check(admin, files.packages[i], json_object_get(now, "on"));
+	}
+	if (rc == 0)
+		changes_tell(admin, survey);
 	json_decref(survey);
+	return rc;
 }
 
 static int claims_check(struct admin *admin)
@@ -529,8 +565,7 @@ int files_check(struct admin *admin)
 	for (size_t i = 0; i < files.count; i++)
 		if (probe_file(admin, files.packages[i]))
 			return admin->err.rc;
-	changes_tell(admin);
-	return 0;
+	return changes_check(admin);
 }
 
 /* The output of cmgetconf has the resources that were applied, and not those that the control script has now. */
@@ -568,7 +603,7 @@ static void applied_tell(struct admin *admin, const json_t *answer, const json_t
 				  : "");
 		if (member_is(member_named(before, "packages", name), "state", "failed"))
 			admin_say(admin, "note",
-				  "note: it has failed, and stays down until: holdfast package "
+				  "note: it has failed; if it stays down: holdfast package "
 				  "start %s",
 				  name);
 	} else {

@@ -13,6 +13,16 @@ setup_file() { cluster_begin 2 --bmc --set 'MEMBER_TIMEOUT 3s' --set 'NO_QUORUM_
 # conf_try NODE SED-SCRIPT
 conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf" | jq -Rs .)"; }
 
+@test "a running package gets no monitored subnet that is down there" {
+	package wired
+	runs_on a wired
+	echo 'monitored_subnet 10.31.1.0' >>wired.conf
+	run ! on b holdfast package add --replace wired.conf
+	[[ $output == *'where monitored_subnet 10.31.1.0 is not up'* ]]
+	sed -i s/10.31/10.13/ wired.conf
+	on b holdfast package add --replace wired.conf
+}
+
 @test "S5: a package that runs without a lock gets no guarded disk" {
 	package db
 	runs_on a db
