@@ -136,6 +136,9 @@ static int child_become(const struct launch *launch, struct err *err)
 	    (launch->trusted && trust_check(launch->trusted, TRUST_PROGRAM, err)))
 		return err->rc;
 	prctl(PR_SET_PDEATHSIG, launch->record ? 0 : SIGKILL);
+	/* As under systemd. In "app | tee" a stop ends tee first, and the next line of app would kill it. */
+	if (launch->record)
+		signal(SIGPIPE, SIG_IGN);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);

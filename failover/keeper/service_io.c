@@ -5,7 +5,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -286,38 +285,27 @@ static int service_start(const struct keeper *keeper, const struct resource *res
 	return resource->service.ready ? ready_await(keeper, resource, err) : 0;
 }
 
-/* A service that has never started has no record. */
-static void progress_note(const char *path, mode_t mode)
-{
-	if (chmod(path, mode) && errno != ENOENT)
-		keeper_say("%s: %s; a repeated stop would not know of this one", path,
-			   strerror(errno));
-}
-
-/* The caller kills what is left. A stop may be made again, after its SIGTERM has ended the main process. The others must keep
- * their time, and get no second signal. The mode of the process's record tells how far it came, and needs no room. */
+/* The caller kills what is left. The children of a dead main process get their time too, for they may have the data.
+ * A stop that is made again sends no second signal. The mode of the process's record tells of the first, and needs no room. */
 static int service_stop(const struct keeper *keeper, const struct resource *resource,
 			struct err *err)
 {
-	enum { WAS_ALIVE = S_IXUSR, IS_SIGNALLED = S_IXGRP, ORPHANS_MS = 100 };
+	enum { IS_SIGNALLED = S_IXGRP };
 	const unsigned item = item_of(keeper, resource);
 	char group[GROUP_NAME_BYTES], path[PATH_MAX];
 	struct stat record = { .st_mode = S_IRUSR };
-	uint32_t ms;
 
+	(void)err;
 	stat(keeper_path(path, keeper->package->name, keeper_numbered("process", item)), &record);
-	if (service_check(keeper, resource, err) != RC_STATE)
-		record.st_mode |= WAS_ALIVE;
-	progress_note(path, record.st_mode);
 	group_derive(keeper->group, item, 1, group);
 	if (!(record.st_mode & IS_SIGNALLED))
 		group_signal(group, SIGTERM);
-	progress_note(path, record.st_mode | IS_SIGNALLED);
+	if (chmod(path, record.st_mode | IS_SIGNALLED) && errno != ENOENT)
+		keeper_say("%s: %s; a repeated stop would signal again", path, strerror(errno));
 	group_signal(group, SIGCONT);
-	/* What a dead service has left must not hold its failover up for long. */
-	ms = record.st_mode & WAS_ALIVE ? resource->halt_ms : MIN(resource->halt_ms, ORPHANS_MS);
-	if (!program_await_end(group, 0, mono_add_ms(clock_now(), ms)))
-		keeper_say("service %s: still there %u ms after SIGTERM", resource->name, ms);
+	if (!program_await_end(group, 0, mono_add_ms(clock_now(), resource->halt_ms)))
+		keeper_say("service %s: still there %u ms after SIGTERM", resource->name,
+			   resource->halt_ms);
 	return 0;
 }
 

@@ -453,3 +453,15 @@ few_inodes() {
 	await 'halted none none ended*'
 	[ -e "$T/flushed" ]
 }
+
+@test "a child may save its data after its main process and the reader of its output have ended" {
+	script child 'trap "sleep 1; echo saving; touch saved; exit" TERM' ': >ready' 'sleep 1000 & wait'
+	script main './child | cat &' 'exec sleep 1056'
+	start 'service_name s' "service_cmd $T/main"
+	eventually test -e "$T/ready"
+	await 'running*'
+	inside kill -KILL "$(eventually pid_of 'sleep 1056')"
+	await 'failing service*'
+	halt 'service none'
+	[ -e "$T/saved" ]
+}
