@@ -84,6 +84,9 @@ static int copy_check(const json_t *copy, struct err *err)
 	if (!member_is(copy, "state", copy_state_word(COPY_HALTED)))
 		return err_set(err, RC_BUSY, "stop it first: holdfast package stop",
 			       "it is %s on %s", member_text(copy, "state"), node);
+	if (member_is_true(copy, "revoked"))
+		return err_set(err, RC_BUSY, "reboot that node; see holdfast status",
+			       "it may still run on %s", node);
 	if (member_is_true(copy, "leftovers"))
 		return err_set(err, RC_BUSY,
 			       "clear up there, and say so: cmmodpkg -e -n NODE PACKAGE",

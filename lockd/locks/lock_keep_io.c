@@ -51,6 +51,12 @@ static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct
 		rpc_call_ok(call, json_pack("{s:s}", "state", "absent"));
 		return 0;
 	}
+	/* A killed keeper has missed this answer. */
+	if (member_is(call->request, "wish", "revoke") && link &&
+	    link->guard->core.memory.is_ejected) {
+		rpc_call_ok(call, json_pack("{s:s}", "state", "revoked"));
+		return 0;
+	}
 	if (!member_is(call->request, "wish", "hold"))
 		return loss_tell(name, err);
 	if (!locks->lockd->is_active || locks->lockd->is_stopping || !locks->is_core_there)

@@ -777,6 +777,8 @@ mount_pin() {
 	writes b
 }
 
+revoke_ask() { on a "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock '{"op":"keep","name":"db","group":"g","wish":"revoke"}'; }
+
 # guest_add: db is an agent whose guest runs outside any control group, and does not stop
 guest_add() {
 	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/on ;; stop) [ ! -e /run/on ] ;; monitor) [ -e /run/on ] || exit 7 ;; esac' >guest
@@ -791,6 +793,9 @@ guest_add() {
 	await a .ejected
 	run -1 on b holdfast package stop db
 	status_says b 'has given up its disks'
+	run ! on b holdfast lock run --wait 0 db -- true
+	[[ $output == *'may still run on a'* ]]
+	[[ $(revoke_ask) == *'"revoked"'* ]]
 	must b package-apply '"texts":["package_name rival\nnode_name b\npriority 10\ndependency_name d\ndependency_condition db = down\ndependency_location all_nodes\n"]'
 	run on b holdfast package why rival
 	[[ $output == *'db may still run on a'* ]]
@@ -816,7 +821,10 @@ guest_add() {
 @test "S11: under takeover_proof all it waits itself, until the admin's word" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
 	guest_add
-	on a holdfast package show --file db | sed '/^takeover_proof/d; /^package_name/a takeover_proof all' | install -m 600 /dev/stdin db.conf
+	on a holdfast package show --file db | sed '/^takeover_proof/d; /agent_disks_only/d' | install -m 600 /dev/stdin db.conf
+	run ! on a holdfast package add --replace db.conf
+	[[ $output == *'add takeover_proof all'* ]]
+	sed -i '/^package_name/a takeover_proof all' db.conf
 	on a holdfast package add --replace db.conf
 	must b package-move '"name":"db"'
 	await a .ejected
@@ -829,7 +837,7 @@ guest_add() {
 
 @test "S1: a disk that has not answered cannot be taken from anything" {
 	cluster 2 --packages --watchdog none --set 'MEMBER_TIMEOUT 5s' --set "GUARDED_DISK db $PWD/missing"
-	run on a "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock '{"op":"keep","name":"db","group":"g","wish":"revoke"}'
+	run revoke_ask
 	[[ $output == *'no reservation can keep'* ]]
 }
 
