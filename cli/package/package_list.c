@@ -60,6 +60,7 @@ static int has_lost_its_standbys(const json_t *package)
 static const char *remark(struct admin *admin, const json_t *package, char *text, size_t size)
 {
 	const char *left = package_flagged_node(package, "leftovers");
+	const char *revoked = package_flagged_node(package, "revoked");
 	const char *unseen = package_flagged_node(package, "unseen");
 	const char *words = member_text(package, "why");
 
@@ -67,6 +68,10 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		snprintf(text, size,
 			 "may have left something on %s; clear it away, then: cmmodpkg -e -n %s %s",
 			 left, left, member_text(package, "name"));
+		return text;
+	}
+	if (revoked) {
+		snprintf(text, size, "may still run on %s, until that node has rebooted", revoked);
 		return text;
 	}
 	if (unseen) {

@@ -793,6 +793,7 @@ guest_add() {
 	await a .ejected
 	run -1 on b holdfast package stop db
 	status_says b 'has given up its disks'
+	[[ $(on b holdfast package list) == *'may still run on a'* ]]
 	run ! on b holdfast lock run --wait 0 db -- true
 	[[ $output == *'may still run on a'* ]]
 	[[ $(revoke_ask) == *'"revoked"'* ]]
