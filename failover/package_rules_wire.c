@@ -690,6 +690,15 @@ enum resource_reach resource_reach(const struct resource *resource)
 	}
 }
 
+int package_has_agent_beyond_disks(const struct package *package)
+{
+	for (unsigned r = 0; r < package->resources_count; r++)
+		if (package->resources[r].kind == RESOURCE_AGENT &&
+		    resource_reach(&package->resources[r]) == REACH_BEYOND_DISKS)
+			return 1;
+	return 0;
+}
+
 const struct resource *package_control_script(const struct package *package)
 {
 	for (unsigned r = 0; r < package->resources_count; r++) {

@@ -222,6 +222,7 @@ enum resource_reach {
 };
 
 enum resource_reach resource_reach(const struct resource *resource);
+int package_has_agent_beyond_disks(const struct package *package);
 
 /* Is that its own name, or does it need that package up on the same node? */
 int package_runs_with(const struct package *package, const char *name);

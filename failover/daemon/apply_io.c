@@ -134,35 +134,20 @@ static int leftovers_check(struct change *change, const struct package *old, uns
 		       old->name, node, it ? it->name : "its type");
 }
 
-/* Its agents of that type which need no more proof than an ejection. */
-static unsigned disks_only_count(const struct package *package, const struct resource *agent)
+/* S5: a revoked copy was judged by the old file. */
+static int revoked_check(struct change *change, const struct package *old, unsigned p)
 {
-	unsigned count = 0;
+	const int is_changed = (old->waits_for_all && !brought[p]->waits_for_all) ||
+			       (package_has_agent_beyond_disks(brought[p]) &&
+				!package_runs_same(old, brought[p]));
 
-	for (unsigned r = 0; r < package->resources_count; r++)
-		count += stands_for(&package->resources[r], agent) &&
-			 resource_reach(&package->resources[r]) == REACH_DISKS;
-	return count;
-}
-
-/* S5: a keeper revokes by the file of its start, and only takeover_proof all waits for a revoked copy. */
-static int reach_check(struct change *change, const struct package *old, unsigned p)
-{
-	const struct package_state *state = &change->world.states[p];
-
-	if (brought[p]->waits_for_all || !package_guards(old, change->world.conf) ||
-	    !(is_anywhere(state) || mirror_leftovers(state)))
-		return 0;
-	for (unsigned r = 0; r < old->resources_count; r++) {
-		const struct resource *it = &old->resources[r];
-
-		if (it->kind == RESOURCE_AGENT && it->agent.is_disks_only &&
-		    disks_only_count(brought[p], it) < disks_only_count(old, it))
+	FOR_EACH_NAMED_NODE (n)
+		if (is_changed && change->world.states[p].copies[n].is_revoked)
 			return err_set(&change->err, RC_STATE,
-				       "add takeover_proof all, or stop it first",
-				       "package %s: has started %s with agent_disks_only",
-				       old->name, it->name);
-	}
+				       "reboot that node first; see holdfast status",
+				       "package %s: may still run on %s, so its resources and "
+				       "proofs cannot change",
+				       old->name, node_name(n));
 	return 0;
 }
 
@@ -171,7 +156,7 @@ static int running_check(struct change *change, unsigned p)
 	const struct package *old = packaged.world.packages[p];
 	const struct resource *it;
 
-	if (old && (leftovers_check(change, old, p) || reach_check(change, old, p)))
+	if (old && (leftovers_check(change, old, p) || revoked_check(change, old, p)))
 		return change->err.rc;
 	if (!old || !is_anywhere(&change->world.states[p]))
 		return 0;

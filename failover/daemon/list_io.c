@@ -227,18 +227,6 @@ void list_packages_run(struct rpc_call *call)
 	rpc_call_ok(call, answer);
 }
 
-static int is_outdated(const struct package *package)
-{
-	static struct package started;
-	char *text = keeper_text(package->name);
-	struct err err;
-	const int differs = text && (package_read(&started, "", text, strlen(text), &err) ||
-				     !package_runs_same(&started, package));
-
-	free(text);
-	return differs;
-}
-
 static void agent_type_put(const struct package *package, json_t *told)
 {
 	for (unsigned r = 0; r < package->resources_count; r++) {
@@ -264,7 +252,7 @@ void list_here_run(struct rpc_call *call, unsigned p)
 		if (member_is(it, "kind", "address") && member_is(it, "status", "up") &&
 		    address_lacks_link(member_text(it, "name")))
 			json_object_set_new(it, "status", json_string("no link"));
-		if (member_is(it, "kind", "agent") && !is_outdated(package))
+		if (member_is(it, "kind", "agent") && !machine_is_outdated(package))
 			agent_type_put(package, it);
 	}
 	/* Without its disks lockd still names the holder that it has read last. */
@@ -276,7 +264,7 @@ void list_here_run(struct rpc_call *call, unsigned p)
 	text_clean(report.text, sizeof report.text, report.text, strlen(report.text));
 	answer = json_pack("{s:s, s:s, s:o, s:b}", "state", copy_state_word(report.state), "text",
 			   report.text, "resources", resources ?: json_array(), "outdated",
-			   is_outdated(package));
+			   machine_is_outdated(package));
 	value_show(package, answer);
 	rpc_call_ok(call, answer);
 }
@@ -286,7 +274,8 @@ void list_outdated_run(struct rpc_call *call)
 	json_t *names = json_array();
 
 	FOR_EACH_PACKAGE (p, &packaged.world)
-		if (copy_state_of(p, packaged.self) && is_outdated(packaged.world.packages[p]))
+		if (copy_state_of(p, packaged.self) &&
+		    machine_is_outdated(packaged.world.packages[p]))
 			json_array_append_new(names, json_string(packaged.world.packages[p]->name));
 	rpc_call_ok(call, json_pack("{s:o}", "names", names));
 }

@@ -90,6 +90,18 @@ int machine_rests_on_lease(const struct local *local)
 	       !(local->report.state == COPY_DETACHED && local->order.wanted == COPY_DETACHED);
 }
 
+int machine_is_outdated(const struct package *package)
+{
+	static struct package started;
+	char *text = keeper_text(package->name);
+	struct err err;
+	const int differs = text && (package_read(&started, "", text, strlen(text), &err) ||
+				     !package_runs_same(&started, package));
+
+	free(text);
+	return differs;
+}
+
 int machine_is_cycling(const struct local *local)
 {
 	return local->has_keeper && local->order.is_base && local->report.cycle &&
@@ -344,13 +356,17 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 	fact->is_left = (uint8_t)local->report.is_left;
 	fact->is_revoked = local->has_keeper && local->report.is_revoked &&
 			   mono_is_never(local->order.stop_by);
+	/* S5: a keeper revokes by the file of its start, which may have taken an agent for harmless. */
+	fact->has_leftovers = local->has_keeper &&
+			      (local->report.has_leftovers ||
+			       (fact->is_left && package_has_agent_beyond_disks(package) &&
+				machine_is_outdated(package)));
 	/* What goes wrong by hand, or when the lease ends, says nothing of the package, unless something is left. */
-	if (!local->has_keeper || ((fact->is_by_hand || !mono_is_never(local->order.stop_by)) &&
-				   !local->report.has_leftovers))
+	if (!local->has_keeper ||
+	    ((fact->is_by_hand || !mono_is_never(local->order.stop_by)) && !fact->has_leftovers))
 		return;
 	fact->failure = (uint8_t)local->report.failure;
 	fact->halt_failure = (uint8_t)local->report.halt_failure;
-	fact->has_leftovers = (uint8_t)local->report.has_leftovers;
 	fact->is_spared = (uint8_t)local->report.is_spared;
 	fact->fails_fast = (uint8_t)local->report.fails_fast;
 }

@@ -155,6 +155,9 @@ int machine_rests_on_lease(const struct local *local);
 int machine_is_cycling(const struct local *local);
 void machine_fact(unsigned p, struct turn_fact *fact);
 
+/* Was the copy on this node started with other resources than this file has? */
+int machine_is_outdated(const struct package *package);
+
 /* Before a write that may lead to a start. */
 void machine_lease_want(void);
 void machine_lease_heard(const json_t *progress);

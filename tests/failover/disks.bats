@@ -822,18 +822,27 @@ guest_add() {
 @test "S11: under takeover_proof all it waits itself, until the admin's word" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
 	guest_add
-	on a holdfast package show --file db | sed '/^takeover_proof/d; /agent_disks_only/d' | install -m 600 /dev/stdin db.conf
-	run ! on a holdfast package add --replace db.conf
-	[[ $output == *'add takeover_proof all'* ]]
-	sed -i '/^package_name/a takeover_proof all' db.conf
+	on a holdfast package show --file db | sed '/^takeover_proof/d; /^package_name/a takeover_proof all' | install -m 600 /dev/stdin db.conf
 	on a holdfast package add --replace db.conf
 	must b package-move '"name":"db"'
 	await a .ejected
 	eventually db_says b '.nodes[0].revoked'
 	run on b holdfast package why db
 	[[ $output == *'db may still run on a'* ]]
+	sed -i /^takeover_proof/d db.conf
+	run ! on b holdfast package add --replace db.conf
+	[[ $output == *'cannot change'* ]]
 	on b cmmodpkg -e -n a db
 	eventually db_says b '.on == ["b"]'
+}
+
+@test "S5: it has leftovers if its agent has lost agent_disks_only since its start" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	guest_add
+	on a holdfast package show --file db | sed /agent_disks_only/d | install -m 600 /dev/stdin db.conf
+	on a holdfast package add --replace db.conf
+	run -1 on b holdfast package move db b
+	db_says b '.nodes[0].leftovers and .on == []'
 }
 
 @test "S1: a disk that has not answered cannot be taken from anything" {
