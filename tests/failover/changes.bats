@@ -50,6 +50,9 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	started 'db a,db b'
 	eventually op b apply "text: $(jq -Rs . "$NODES/cluster.conf")"
 	for node in a b; do await "$node" .config.in_force; done
+	# The teardown asks only once, and the view may still be changing.
+	eventually op a package-stop 'name: "db"'
+	eventually package_is a db '.settled and .on == []'
 }
 
 @test "S5: no resource passes to another package within one apply" {
