@@ -134,7 +134,6 @@ void keep_act(struct keeper_core *core, enum keep_act act, unsigned item)
 	core->lock = LOCK_PENDING;
 }
 
-/* Scripts, LVM and fsck have only the limits of the whole package. */
 static uint32_t drain_ms(const struct keeper_core *core, unsigned item)
 {
 	enum { UNLIMITED_MS = 90000 };
@@ -142,9 +141,10 @@ static uint32_t drain_ms(const struct keeper_core *core, unsigned item)
 				    ? keep_resource(core, item)->halt_ms
 				    : core->package->halt_ms;
 
-	return ms == PACKAGE_INFINITY ? UNLIMITED_MS : ms;
+	return ms == UINT32_MAX ? UNLIMITED_MS : ms;
 }
 
+/* Scripts, LVM and fsck have only the limits of the whole package. */
 static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call)
 {
 	const enum resource_kind kind = keep_kind(core, item);

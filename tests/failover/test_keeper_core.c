@@ -112,6 +112,18 @@ static void each_stop_has_its_drain_until_the_lease_ends(void **state)
 	assert_false(core.run.halt_failure);
 }
 
+static void the_drain_of_a_script_without_a_timeout_ends_too(void **state)
+{
+	(void)state;
+	running("external_script /x\n", 0);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	THEN(ends(1, OUTCOME_LINGERS), "drain1");
+	THEN(after(89000), "");
+	THEN(after(1000), "cancel1");
+	THEN(FAILS(1), "clear1");
+	assert_false(core.run.halt_failure);
+}
+
 static void a_base_restarts_an_agent_after_its_dependants(void **state)
 {
 	(void)state;
@@ -927,6 +939,7 @@ int main(void)
 		cmocka_unit_test(only_the_first_service_goes_ahead),
 		cmocka_unit_test(the_start_of_a_guest_finishes_or_leaves_something),
 		cmocka_unit_test(each_stop_has_its_drain_until_the_lease_ends),
+		cmocka_unit_test(the_drain_of_a_script_without_a_timeout_ends_too),
 		cmocka_unit_test(a_base_restarts_an_agent_after_its_dependants),
 		cmocka_unit_test(maintenance_does_not_end_a_restart_that_fails),
 		cmocka_unit_test(a_start_that_fails_in_maintenance_stays_spared),
