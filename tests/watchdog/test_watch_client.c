@@ -91,7 +91,9 @@ static void answer_give(int fd, enum answer answer, enum watch_type type)
 		memset(bytes, 'x', length);
 	else if (answer == ANSWER_OVERSIZE)
 		length = sizeof bytes;
-	assert_int_equal(send(fd, bytes, length, MSG_NOSIGNAL), length);
+	/* A client that has failed on an earlier answer may be gone. */
+	if (send(fd, bytes, length, MSG_NOSIGNAL) < 0)
+		assert_true(errno == EPIPE || errno == ECONNRESET);
 }
 
 static enum answer answer_to(enum watch_type type)
