@@ -331,6 +331,10 @@ int device_is_free(const char *path, struct err *err)
 			       "unmount it, and stop volumes and arrays that have it, unless the "
 			       "lock's holder runs here",
 			       "%s: is in use on this node", path);
+	if (errno == EPERM || errno == EACCES)
+		return err_set(err, RC_PRIVILEGE,
+			       "be root, and check what restricts access to devices",
+			       "%s: may be in use on this node: %s", path, strerror(errno));
 	if (errno == EMFILE || errno == ENFILE || errno == ENOMEM)
 		return err_set(err, RC_INTERNAL, "check memory and the limit of open files",
 			       "%s: may be in use on this node: %s", path, strerror(errno));

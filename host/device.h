@@ -72,7 +72,7 @@ void devices_on_each(char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,
 /* Is another device made of it, or of its disk? So it is with a path of a multipath device. This call never waits. */
 int device_is_below_another(const char *number);
 
-/* 0: nothing claims it; RC_BUSY; RC_UNREACHABLE; RC_INTERNAL: this machine lacks the memory or descriptors to ask. */
+/* 0: nothing claims it; RC_BUSY; RC_UNREACHABLE; RC_PRIVILEGE; RC_INTERNAL: this machine lacks the memory or descriptors to ask. */
 int device_is_free(const char *path, struct err *err);
 
 /* The same, but a device that is missing or dead gives 0: it takes no writes. */

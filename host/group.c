@@ -316,6 +316,7 @@ int group_hold(const char *name)
 struct members {
 	pid_t *pids; /* in ascending order */
 	size_t count;
+	int is_unread; /* the group may have more */
 };
 
 static int by_number(const void *a, const void *b)
@@ -328,7 +329,7 @@ static int by_number(const void *a, const void *b)
 /* `what`: "cgroup.procs", or "tasks" for the threads. What is past its exit is in neither. */
 static struct members members_read(const char *name, const char *what)
 {
-	struct members members = { NULL, 0 };
+	struct members members = { 0 };
 	char path[GROUP_NAME_BYTES + 32], line[32];
 	size_t room = 0;
 	FILE *file;
@@ -337,6 +338,7 @@ static struct members members_read(const char *name, const char *what)
 	snprintf(path, sizeof path, "%s/all/%s", name, what);
 	fd = openat(hierarchy, path, O_RDONLY | O_CLOEXEC);
 	file = fd < 0 ? NULL : fdopen(fd, "r");
+	members.is_unread = !file && errno != ENOENT && errno != ENODEV;
 	while (file && fgets(line, sizeof line, file)) {
 		if (members.count == room) {
 			room = room ? 2 * room : 64;
@@ -418,7 +420,7 @@ int group_looks_empty(const char *name)
 	const struct members all = members_read(name, "cgroup.procs");
 
 	free(all.pids);
-	return all.count == 0;
+	return all.count == 0 && !all.is_unread;
 }
 
 void group_signal(const char *name, int signal)

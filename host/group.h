@@ -56,7 +56,7 @@ int group_enter(const char *name, pid_t pid);
 /* Move this process back to where the group was made. Only before it has run any command. */
 void group_leave(const char *name);
 
-/* Is no process seen in it at this moment? That is no proof of their end: group_close() is. */
+/* Is it gone, or seen without a process at this moment? That is no proof of their end: group_close() is. */
 int group_looks_empty(const char *name);
 
 /* Send a signal to all that is in it. What is born meanwhile may be missed. SIGTERM spares a su that has a child. */

@@ -829,25 +829,33 @@ mounts_one() {
 opens_fail() {
 	local keeper
 	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
-	inside setsid -f strace -f -o "$T/opens" -P "$1" -e trace=openat -e inject=openat:error=ENFILE -p "$keeper" &>/dev/null
+	inside setsid -f strace -f -o "$T/opens" -P "$1" -e trace=openat -e inject=openat:error="${2:-ENFILE}" -p "$keeper" &>/dev/null
 	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
 }
 
 opens_have_failed() { (($(grep -c INJECTED "$T/opens") > 9)) || [[ $(ask read) == halted* ]]; }
 
-@test "S1: a lack of descriptors proves no device free" {
+stop_while_opens_fail() {
 	local one other first second
 	twins
 	start "fs_name $one" "fs_directory /run/$P" 'fs_type ext4'
 	await 'running*'
 	inside mount --mkdir --bind "/run/$P" "/run/$P.export"
-	opens_fail "$one"
+	opens_fail "$one" "$1"
 	ask tell halted
 	eventually opens_have_failed
 	inside pkill -x strace || true
 	await 'halted none none*'
 	run ! inside findmnt "$one"
 	exec {first}<&- {second}<&-
+}
+
+@test "S1: a denied open proves no device free" {
+	stop_while_opens_fail EPERM
+}
+
+@test "S1: a lack of descriptors proves no device free" {
+	stop_while_opens_fail ENFILE
 }
 
 @test "S1: nor does it prove that nothing is mounted" {

@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -63,11 +64,30 @@ static void nothing_enters_a_closed_group(void **state)
 	assert_int_not_equal(group_enter(name, child), 0);
 }
 
+/* S1 */
+static void a_group_that_cannot_be_read_does_not_look_empty(void **state)
+{
+	struct rlimit limit;
+	int looks_empty;
+
+	(void)state;
+	begin();
+	assert_true(group_looks_empty(name));
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, limit.rlim_max });
+	looks_empty = group_looks_empty(name);
+	setrlimit(RLIMIT_NOFILE, &limit);
+	assert_false(looks_empty);
+	assert_true(group_close(name));
+	assert_true(group_looks_empty(name));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_teardown(a_group_with_a_process_does_not_close, end),
 		cmocka_unit_test_teardown(nothing_enters_a_closed_group, end),
+		cmocka_unit_test_teardown(a_group_that_cannot_be_read_does_not_look_empty, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
