@@ -688,7 +688,7 @@ const struct resource_driver agent_driver = {
 	.stop_begin = file_system_agent_check, /* for the mark's sake */
 	.stop_force = remains_force,
 	.stop_hung = agent_stop_killed,
-	.stop_drain = file_system_fuse_end,
+	.stop_finish = file_system_fuse_end,
 	.stop_end = remains_end,
 	.strays_end = strays_stop_early,
 };

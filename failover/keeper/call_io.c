@@ -227,7 +227,7 @@ static enum keep_outcome remains_look(const struct keeper *keeper, const struct 
 /* A signal may hurry a daemon, or upset the order in which it stops its children. So that comes late.
  * The keeper ends this at the deadline. */
 static void remains_drain(const struct keeper *keeper, const struct keeper_core *core,
-			  unsigned item)
+			  unsigned item, int may_ask_agent)
 {
 	enum { QUIET_MS = 2000, FAILED_QUIET_MS = 100 };
 	const struct resource *resource = &keeper->package->resources[item - 1];
@@ -237,7 +237,7 @@ static void remains_drain(const struct keeper *keeper, const struct keeper_core 
 	char group[GROUP_NAME_BYTES];
 
 	group_derive(keeper->group, item, 1, group);
-	if (!it->has_stopped || may_have_stray(resource, it))
+	if (may_ask_agent && (!it->has_stopped || may_have_stray(resource, it)))
 		agent_end_await(keeper, resource, group_looks_empty(group) ? MONO_NEVER : half);
 	if (program_await_end(group, 0,
 			      mono_min(half, mono_add_ms(clock_now(),
@@ -330,6 +330,25 @@ static enum keep_outcome outcome_of(const struct resource *resource, const struc
 	return rc ? OUTCOME_FAILED : OUTCOME_DONE;
 }
 
+static int call_prepare(const struct keeper *keeper, const struct keeper_core *core, unsigned item,
+			struct err *err)
+{
+	const struct keep_item *it = &core->items[item];
+	const struct resource *resource = &keeper->package->resources[item - 1];
+
+	if ((it->call == CALL_START &&
+	     optional(driver_of(resource)->start_begin, keeper, resource, err)) ||
+	    group_choose(keeper, resource, it->call, err) ||
+	    (begins_package(core, item) && strays_end(keeper, err)) ||
+	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
+	    (is_program(resource) && program_environment(keeper, err)))
+		return err->rc ?: RC_INTERNAL;
+	/* S11: writes by io_uring could outlast the group. */
+	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
+		confine_late_writes();
+	return 0;
+}
+
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
 				   unsigned item, struct err *err)
 {
@@ -344,22 +363,15 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 		item_clear(keeper, item);
 	if (it->call == CALL_CLEAR)
 		return OUTCOME_DONE;
-	if ((it->call == CALL_START &&
-	     optional(driver_of(resource)->start_begin, keeper, resource, err)) ||
-	    group_choose(keeper, resource, it->call, err) ||
-	    (begins_package(core, item) && strays_end(keeper, err)) ||
-	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
-	    (is_program(resource) && program_environment(keeper, err)))
-		return err->rc == NOT_UNDONE  ? OUTCOME_NOT_UNDONE
-		       : is_program(resource) ? OUTCOME_REFUSED
-					      : OUTCOME_FAILED;
-	/* S11: writes by io_uring could outlast the group. */
-	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
-		confine_late_writes();
+	rc = call_prepare(keeper, core, item, err);
 	if (it->call == CALL_DRAIN) {
-		remains_drain(keeper, core, item);
+		remains_drain(keeper, core, item, rc == 0);
 		return OUTCOME_DONE;
 	}
+	if (rc)
+		return rc == NOT_UNDONE	      ? OUTCOME_NOT_UNDONE
+		       : is_program(resource) ? OUTCOME_REFUSED
+					      : OUTCOME_FAILED;
 	if (it->call == CALL_START && is_program(resource))
 		unit_handover_start();
 	daemons_wait_allow(core, item);
@@ -367,7 +379,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 		launch_under_lease();
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && it->call == CALL_STOP)
-		rc = optional(driver_of(resource)->stop_drain, keeper, resource, err);
+		rc = optional(driver_of(resource)->stop_finish, keeper, resource, err);
 	if (it->call == CALL_STOP && (remains = remains_look(keeper, core, item, rc)))
 		return remains;
 	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL)) {

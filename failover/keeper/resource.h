@@ -50,7 +50,7 @@ struct resource_driver {
 	resource_call *stop_force;  /* likewise, but only once its processes are killed */
 	resource_call *
 		stop_hung; /* instead of `stop`, once a stop has hung and its processes are killed */
-	resource_call *stop_drain; /* once it has stopped, before its processes are killed */
+	resource_call *stop_finish; /* once it has stopped, before its processes are killed */
 	resource_call
 		*stop_end; /* once it has stopped and its processes are gone: end what is left */
 };

@@ -29,7 +29,7 @@ static struct keeper_core core;
 
 /* Shared with the children. */
 static struct {
-	int is_confined, awaits_lease, calls;
+	int is_confined, awaits_lease, calls, waits, lacks_environment;
 	char killed[64]; /* names of groups */
 } * seen;
 
@@ -98,6 +98,7 @@ void agent_end_await(const struct keeper *of, const struct resource *resource, m
 int program_await_end(const char *group, int kills, mono_t until)
 {
 	(void)until;
+	seen->waits += !kills;
 	if (kills)
 		group_kill(group);
 	return 1;
@@ -111,8 +112,8 @@ unsigned program_needs(const struct keeper *of, const struct resource *resource)
 
 int program_environment(const struct keeper *of, struct err *err)
 {
-	(void)of, (void)err;
-	return 0;
+	(void)of;
+	return err->rc = seen->lacks_environment ? RC_INTERNAL : 0;
 }
 
 unsigned storage_guards(const struct keeper *of)
@@ -295,6 +296,15 @@ static void the_last_call_kills_all_groups(void **state)
 	assert_string_equal(seen->killed, " g/1 g-1 g");
 }
 
+static void daemons_get_their_time_though_their_agent_cannot_be_asked(void **state)
+{
+	(void)state;
+	begin(AGENT("Dummy") "state /run/x");
+	seen->lacks_environment = 1;
+	outcome_of(1, CALL_DRAIN, 1);
+	assert_int_equal(seen->waits, 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -304,6 +314,7 @@ int main(void)
 		cmocka_unit_test(only_starts_and_promotions_wait_for_the_lease),
 		cmocka_unit_test(a_rough_halt_kills_the_group_and_the_started_units),
 		cmocka_unit_test(the_last_call_kills_all_groups),
+		cmocka_unit_test(daemons_get_their_time_though_their_agent_cannot_be_asked),
 	};
 
 	seen = mmap(NULL, sizeof *seen, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
