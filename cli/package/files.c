@@ -471,6 +471,22 @@ int files_check_alone(struct admin *admin, const struct cluster_conf *conf)
 			      &admin->err);
 }
 
+static int subnet_check(struct admin *admin, const char *name, const char *node, const char *subnet)
+{
+	const int is_up = change_has_link(node, subnet);
+
+	if (is_up < 0)
+		admin_say(admin, "note",
+			  "note: %s does not say whether monitored_subnet %s is up; if it is not, "
+			  "%s stops there",
+			  node, subnet, name);
+	if (is_up)
+		return 0;
+	return ADMIN_FAIL(admin, RC_STATE, "check it and its link, or stop the package first",
+			  "package %s: runs on %s, where monitored_subnet %s is not up", name, node,
+			  subnet);
+}
+
 /* A subnet counts at once, so a mistyped one would stop what runs. `on`: the nodes of its copies. */
 static int subnets_check(struct admin *admin, const struct package *package, const json_t *on)
 {
@@ -482,13 +498,8 @@ static int subnets_check(struct admin *admin, const struct package *package, con
 		json_t *here = package_here(package->name, node, &ignored);
 
 		for (unsigned s = 0; rc == 0 && s < package->subnets_count; s++)
-			if (!member_named(here, "subnets", package->subnets[s]) &&
-			    change_has_link(node, package->subnets[s]) == 0)
-				rc = ADMIN_FAIL(admin, RC_STATE,
-						"check it and its link, or stop the package first",
-						"package %s: runs on %s, where monitored_subnet %s "
-						"is not up",
-						package->name, node, package->subnets[s]);
+			if (!member_named(here, "subnets", package->subnets[s]))
+				rc = subnet_check(admin, package->name, node, package->subnets[s]);
 		json_decref(here);
 	}
 	return rc;
