@@ -160,8 +160,8 @@ static void resources_look(struct survey *survey, const json_t *package, json_t 
 				    "its keeper on %s keeps ending", node);
 		else if (doing)
 			survey_find(survey, SURVEY_DEGRADED, "a part of its service is down", next,
-				    "it restarts an agent or a unit on %s%s%s", node,
-				    doing[0] ? ": " : "", doing);
+				    "it restarts a resource on %s%s%s", node, doing[0] ? ": " : "",
+				    doing);
 		else if (restarts)
 			survey_find(survey, SURVEY_ADVICE, "it may fail again", next,
 				    "it had a restart on %s within the last hour (%lld since its "

@@ -58,6 +58,7 @@ struct keeper_report {
 	int is_baseless;    /* likewise */
 	unsigned detaches;  /* of those in the order, how many it has read to be over */
 	unsigned cycle;	    /* the serial of the present restart of an agent or a unit; 0: none */
+	int is_restarting;  /* a resource that has run is down, and is to start again */
 	int is_alive;	    /* the keeper */
 	int is_unread;	    /* the report cannot be read, and STARTING stands in for it */
 	unsigned restarts;  /* of all its resources together */

@@ -342,7 +342,7 @@ void list_troubles_run(struct rpc_call *call)
 			json_object_set_new(restarts, local->name,
 					    json_integer(local->report.restarts));
 	for (const struct local *local = machine_locals(); local; local = local->next)
-		if (local->report.cycle && copy_is_steady(machine_state_of(local)) &&
+		if (local->report.is_restarting && copy_is_steady(machine_state_of(local)) &&
 		    json_object_size(restarting) < NAMED_MAX) {
 			char text[sizeof local->report.text];
 

@@ -190,6 +190,15 @@ static json_t *resource_pack(const struct keeper_core *core, unsigned item)
 			 "wish", it->wish_done ? json_integer(it->wish_done) : NULL);
 }
 
+static int is_restarting(const struct keeper_core *core)
+{
+	for (unsigned i = 1; i <= core->count; i++)
+		if (core->items[i].has_started && !core->items[i].is_off &&
+		    core->items[i].state != ITEM_UP)
+			return core->run.phase == COPY_RUNNING;
+	return core->run.is_cycling;
+}
+
 int report_save(const struct keeper_core *core)
 {
 	static char *written;
@@ -208,6 +217,7 @@ int report_save(const struct keeper_core *core)
 					.detaches = core->order.detaches -
 						    (core->order.wanted == COPY_DETACHED),
 					.cycle = core->run.is_cycling ? core->run.cycles : 0,
+					.is_restarting = is_restarting(core),
 					.restarts = core->run.restarts };
 	json_t *record, *resources = json_array();
 

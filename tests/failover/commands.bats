@@ -55,6 +55,18 @@ starts() { wc -l <"$NODES/starts"; }
 
 has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 
+@test "status tells of a service that is down for a restart" {
+	touch "$NODES/ready"
+	package add slow --set service_restart=2 --set "service_ready_cmd=test -e $NODES/ready" -- sleep 3611
+	rm "$NODES/ready"
+	on a pkill -xf 'sleep 3611'
+	eventually says 1 'package slow: it restarts a resource on a' on b holdfast status
+	touch "$NODES/ready"
+	is_back() { [[ $(on b holdfast status) == *'it had a restart on a'* ]]; }
+	eventually is_back
+	drop slow
+}
+
 @test "one line adds a package; it is previewed, moved, explained and removed" {
 	local add=(add one --address 10.13.2.77/24 --set service_restart=2)
 	# shellcheck disable=SC2016
