@@ -95,8 +95,9 @@ int machine_is_outdated(const struct package *package)
 	static struct package started;
 	char *text = keeper_text(package->name);
 	struct err err;
-	const int differs = text && (package_read(&started, "", text, strlen(text), &err) ||
-				     !package_runs_same(&started, package));
+	const int differs = text ? package_read(&started, "", text, strlen(text), &err) ||
+					    !package_runs_same(&started, package)
+				 : !keeper_lacks(package->name, "text");
 
 	free(text);
 	return differs;

@@ -155,7 +155,7 @@ int machine_rests_on_lease(const struct local *local);
 int machine_is_cycling(const struct local *local);
 void machine_fact(unsigned p, struct turn_fact *fact);
 
-/* Was the copy on this node started with other resources than this file has? */
+/* Was the copy on this node started with other resources than this file has? Also yes if that cannot be read (S1). */
 int machine_is_outdated(const struct package *package);
 
 /* Before a write that may lead to a start. */

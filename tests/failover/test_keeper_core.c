@@ -408,7 +408,7 @@ static void the_ladder_of_a_stop(void **state)
 	THEN(after(3000), "kill1");
 	THEN(FAILS(1), "revoke");
 	THEN(LOCK(LOCK_NONE), "[halted]");
-	assert_true(core.run.is_revoked);
+	assert_true(core.run.is_revoked && core.run.is_left);
 	THEN(ladder(ADDRESS, 1), "[blocked]");
 	THEN(ladder("takeover_proof all\n" AGENT, 1), "[blocked]");
 	THEN(ladder(DISK, 0), "[blocked]");

@@ -779,6 +779,49 @@ static void a_report_of_leftovers_stays_until_they_are_noted(void **state)
 	assert_false(db->has_keeper);
 }
 
+/* S1 */
+static void a_file_that_cannot_be_read_may_be_another(void **state)
+{
+	char path[PATH_MAX];
+
+	(void)state;
+	copy_runs();
+	assert_false(machine_is_outdated(&package));
+	assert_int_equal(mkdir(keeper_path(path, "db", "text"), 0700), 0);
+	assert_true(machine_is_outdated(&package));
+	rmdir(path);
+}
+
+static void a_revoked_copy_counts_before_the_log_knows_of_it(void **state)
+{
+	const struct keeper_report report = { .is_left = 1 };
+
+	(void)state;
+	assert_int_equal(keeper_leftovers("db", 2), 0);
+	keeper_record_put("db", "report", fields_pack(keeper_report_fields, &report));
+	assert_int_equal(keeper_leftovers("db", 2), 2);
+}
+
+/* Members have no names here, so that the compiler asks for each new one. */
+static void no_member_of_an_order_or_a_report_is_lost(void **state)
+{
+	static const struct keeper_order order = { 1, 1, 1, { 1 }, 1, 1, 1, 1,
+						   1, 1, 1, 1,	   1, 1, 1, "a" };
+	static const struct keeper_report report = { 1, 1, 1, 1, 1, 1, 1, 1,   1,   1,	1,
+						     1, 1, 1, 1, 0, 0, 1, "a", "b", "c" };
+	static struct keeper_order order_read;
+	static struct keeper_report report_read;
+	struct err err;
+
+	(void)state;
+	assert_int_equal(keeper_tell("db", &order, &err), 0);
+	assert_int_equal(keeper_order_read("db", &order_read), 0);
+	assert_memory_equal(&order, &order_read, sizeof order);
+	keeper_record_put("db", "report", fields_pack(keeper_report_fields, &report));
+	assert_int_equal(keeper_read("db", &report_read, NULL), 0);
+	assert_memory_equal(&report, &report_read, sizeof report);
+}
+
 static int begin(void **state)
 {
 	static char text[] = "package_name db\nnode_name a\nnode_name b\n";
@@ -838,6 +881,9 @@ int main(void)
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 		cmocka_unit_test(a_lost_disk_counts_while_another_node_has_it),
 		cmocka_unit_test(a_report_of_leftovers_stays_until_they_are_noted),
+		cmocka_unit_test(a_file_that_cannot_be_read_may_be_another),
+		cmocka_unit_test(a_revoked_copy_counts_before_the_log_knows_of_it),
+		cmocka_unit_test(no_member_of_an_order_or_a_report_is_lost),
 	};
 
 	return cmocka_run_group_tests(tests, begin, end);

@@ -194,6 +194,11 @@ static void leftovers_hold_a_rival_back(void **state)
 		plan_say(&world, 1, plan.why[1][B], text),
 		"db may have left something on a; clear it away, then: cmmodpkg -e -n a db");
 	copy->has_leftovers = 0;
+	copy->is_revoked = fact->is_left = 1;
+	report(COPY_HALTED);
+	assert_non_null(
+		strstr(plan_say(&world, 1, plan.steps[0].waits, text), "may still run on a"));
+	fact->is_left = 0;
 	report(COPY_HALTED);
 	assert_int_equal(plan.targets[1], B);
 }
