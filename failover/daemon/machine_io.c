@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * machine_io.c - the keepers of this machine, and the lease on which they rest (S4); see packaged.h.
+ * machine_io.c - what this machine does with its packages, and the lease on which they rest (S4); see packaged.h.
  *
  * packaged is attached to the lease from before the first start until the last package has halted or is detached. When the
  * lease ends it stops them all at once, without the log. If it fails to, the watchdog resets the machine.
@@ -22,11 +22,7 @@ enum {
 	REST_MS = 1000, /* between a failure and the next start here, and between two keepers */
 	LAST_WORDS_MS = 500, /* before a reset */
 	STOP_OWED_MS = 10000,
-	RESTART_TOLD_MS = 3600000,
-	UNREAD_MS = 5000, /* for files that cannot be read; then the last known order counts */
 };
-
-static struct local *locals;
 
 static struct {
 	unsigned asked;	 /* `attach`, without a final answer */
@@ -40,85 +36,7 @@ static struct {
 
 static mono_t reboot_at;
 
-/* ---- keepers ---- */
-
-struct local *machine_local(const char *name)
-{
-	struct local *local = locals;
-
-	while (local && strcmp(local->name, name) != 0)
-		local = local->next;
-	if (local)
-		return local;
-	local = allocated(calloc(1, sizeof *local));
-	snprintf(local->name, sizeof local->name, "%s", name);
-	local->overdue_at = MONO_NEVER;
-	local->next = locals;
-	return locals = local;
-}
-
-const struct local *machine_locals(void)
-{
-	return locals;
-}
-
-/* A report may be older than the order. */
-enum copy_state machine_state_of(const struct local *local)
-{
-	const enum copy_state is = local->report.state, wanted = local->order.wanted;
-
-	if (!local->has_keeper)
-		return COPY_HALTED;
-	if (is == COPY_HALTED)
-		return local->report.is_alive ? COPY_HALTING : COPY_HALTED;
-	if (is == COPY_BLOCKED)
-		return is;
-	if (wanted == COPY_HALTED)
-		return COPY_HALTING;
-	if (is == COPY_DETACHED && wanted != COPY_DETACHED)
-		return COPY_STARTING;
-	if (is >= COPY_RUNNING && is <= COPY_DEMOTING && wanted == COPY_DETACHED)
-		return COPY_DETACHED;
-	if (is == COPY_RUNNING && wanted == COPY_PROMOTED)
-		return COPY_PROMOTING;
-	return is == COPY_PROMOTED && wanted == COPY_RUNNING ? COPY_DEMOTING : is;
-}
-
-int machine_rests_on_lease(const struct local *local)
-{
-	return machine_state_of(local) != COPY_HALTED && !local->order.is_by_hand &&
-	       !(local->report.state == COPY_DETACHED && local->order.wanted == COPY_DETACHED);
-}
-
-int machine_is_outdated(const struct package *package)
-{
-	static struct package started;
-	char *text = keeper_text(package->name);
-	struct err err;
-	const int differs = text ? package_read(&started, "", text, strlen(text), &err) ||
-					    !package_runs_same(&started, package)
-				 : !keeper_lacks(package->name, "text");
-
-	free(text);
-	return differs;
-}
-
-int machine_is_cycling(const struct local *local)
-{
-	return local->has_keeper && local->order.is_base && local->report.cycle &&
-	       local->order.wanted != COPY_HALTED && !local->report.failure;
-}
-
-/* S5: only its failure in the log keeps the package or its rivals from starting elsewhere.
- * The report is forgotten once that is committed. */
-static int owes_failure(const struct local *local)
-{
-	struct err err;
-
-	return local->has_keeper && (local->report.has_leftovers || local->report.is_left) &&
-	       !local->order.is_by_hand &&
-	       (!packaged.world.is_quorate || mirror_find(local->name, &err) >= 0);
-}
+/* ---- facts ---- */
 
 /* Such a package has no name here. */
 static int log_has_unreadable(void)
@@ -157,144 +75,6 @@ static int owes_stop(const struct local *local)
 	       (local->report.halt_failure ||
 		packaged.world.states[p].copies[packaged.self].state == COPY_DETACHED) &&
 	       !is_due(mono_add_ms(local->changed_at, STOP_OWED_MS));
-}
-
-static void tell(const struct local *local, enum daemon_weight weight, const char *verb,
-		 const char *why)
-{
-	const enum failure failure = local->report.failure ?: local->report.halt_failure;
-
-	packaged_tell(weight,
-		      json_pack("{s:s, s:s, s:s*}", "package", local->name, "state",
-				copy_state_word(local->report.state ? machine_state_of(local)
-								    : COPY_HALTED),
-				"failure", failure ? failure_word(failure) : NULL),
-		      "package %s %s on %s%s%s", local->name, verb, node_name(packaged.self),
-		      why[0] ? ": " : "", why);
-}
-
-static void report_tell(struct local *local)
-{
-	static const char *const verbs[COPY_STATES] = {
-		[COPY_HALTED] = "has stopped",
-		[COPY_RUNNING] = "runs",
-		[COPY_PROMOTED] = "is promoted",
-		[COPY_DETACHED] = "runs detached",
-	};
-	const struct keeper_report *now = &local->report, *told = &local->told;
-
-	if (now->restarts > told->restarts) {
-		local->restart_told_until = mono_add_ms(clock_now(), RESTART_TOLD_MS);
-		tell(local, DAEMON_WARN, "has restarted a service", now->restart_why);
-	}
-	if (now->failure && !told->failure) {
-		local->failed_at = clock_now();
-		tell(local, DAEMON_FAULT, "has failed", now->text);
-	}
-	if (now->halt_failure && !told->halt_failure)
-		tell(local, DAEMON_WARN, "did not stop in order", now->text);
-	if (now->state != told->state && now->state == COPY_BLOCKED)
-		tell(local, DAEMON_FAULT, "cannot be stopped", now->text);
-	else if (now->state != told->state && verbs[now->state] &&
-		 (now->state != COPY_DETACHED || local->order.wanted == COPY_DETACHED))
-		tell(local, DAEMON_INFO, verbs[now->state], "");
-	if (now->state != told->state && !now->state && owes_failure(local) &&
-	    !packaged.world.is_quorate)
-		tell(local, DAEMON_FAULT, "may have left something",
-		     "unless quorum returns, this machine must be reset");
-}
-
-static void keeper_changed(const char *name)
-{
-	struct local *local = machine_local(name);
-	const int was_known = local->has_keeper;
-	const mono_t unread_since = local->unread_since;
-	struct keeper_report report;
-	struct keeper_order order;
-	int has_order;
-
-	packaged.has_changed = 1;
-	local->unread_since = (mono_t){ 0 };
-	local->has_keeper = keeper_read(name, &report, NULL) == 0;
-	if (!local->has_keeper)
-		return;
-	local->report = report;
-	local->changed_at = clock_now();
-	has_order = keeper_order_read(name, &order) == 0;
-	if (has_order)
-		local->order = order;
-	else if (!was_known)
-		local->order = (struct keeper_order){ .stop_by = MONO_NEVER };
-	if (!has_order || report.is_unread) {
-		local->unread_since = unread_since.ns ? unread_since : clock_now();
-		local->read_at = mono_add_ms(clock_now(), REST_MS / 4);
-		if (!unread_since.ns)
-			daemon_log(DAEMON_WARN, "package %s: its %s cannot be read; trying again",
-				   name, has_order ? "report" : "order");
-	}
-	if (was_known)
-		report_tell(local);
-	else /* the last packaged may have ended between an order and its bell */
-		keeper_ring(name);
-	local->told = report;
-}
-
-int machine_is_unsure(void)
-{
-	for (const struct local *local = locals; local; local = local->next)
-		if (local->unread_since.ns && !is_due(mono_add_ms(local->unread_since, UNREAD_MS)))
-			return 1;
-	return 0;
-}
-
-static int order_write(const struct local *local, const struct keeper_order *order, struct err *err)
-{
-	const int rc = keeper_tell(local->name, order, err);
-
-	if (rc)
-		daemon_log(DAEMON_FAULT, "package %s: %s", local->name, err->text);
-	return rc;
-}
-
-/* S4, S5: commands act on a copy that is off the lease. `give-back --stop` orders it, and cmmodnet gives it an address without
- * a lifetime. They take the same lock. An order that cannot be read counts as unchanged, as everywhere. */
-static int shared_order_write(const struct local *local, const struct keeper_order *order,
-			      struct err *err)
-{
-	const int adopts = local->order.is_by_hand && !order->is_by_hand;
-	const int lock = keeper_folder_lock(local->name, 0);
-	struct keeper_order last;
-	int rc;
-
-	if (lock < 0 || (keeper_order_read(local->name, &last) == 0 && last.is_by_hand &&
-			 last.wanted != local->order.wanted))
-		rc = err_set(err, RC_BUSY, "try again", "package %s: another command acts on it",
-			     local->name);
-	else if (adopts && machine_lasting_check(local->name, err))
-		rc = err->rc;
-	else
-		rc = order_write(local, order, err);
-	if (lock >= 0)
-		close(lock);
-	if (rc == RC_BUSY)
-		keeper_changed(local->name);
-	return rc;
-}
-
-int machine_order(struct local *local, const struct keeper_order *order, struct err *err)
-{
-	/* A stop by hand agrees with any such command, and waits for none. */
-	const int is_shared = (local->order.is_by_hand || local->order.wanted == COPY_DETACHED) &&
-			      !(order->is_by_hand && order->wanted == COPY_HALTED);
-
-	if (is_shared ? shared_order_write(local, order, err) : order_write(local, order, err)) {
-		packaged.rest_until = mono_add_ms(clock_now(), REST_MS / 4);
-		return err->rc;
-	}
-	local->order = *order;
-	local->owes_order = 0;
-	packaged.has_changed = 1;
-	return 0;
 }
 
 int machine_lock_check(const struct package *package, struct err *err)
@@ -484,18 +264,18 @@ static void start(struct local *local, unsigned p, const char *why)
 	local->order = order;
 	local->report = local->told = (struct keeper_report){ .state = COPY_STARTING,
 							      .is_alive = 1 };
-	tell(local, DAEMON_INFO, "starts", why);
+	machine_tell(local, DAEMON_INFO, "starts", why);
 	rc = alias_start_check(p, &err) ?: keeper_start(local->name, text, &order, &err);
 	free(text);
 	if (rc == 0)
 		return;
 	if (rc == RC_BUSY) {
-		keeper_changed(local->name);
+		machine_read(local->name);
 		return;
 	}
 	local->report = (struct keeper_report){ .failure = FAILURE_START_HERE };
 	snprintf(local->report.text, sizeof local->report.text, "%.255s", err.text);
-	report_tell(local);
+	machine_report_tell(local);
 }
 
 static void give_up(const struct local *local, const char *why)
@@ -577,7 +357,7 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		order.halt_reason = halt_reason_of(local, &packaged.world.states[p]);
 		order.is_maintained = is_maintained_here(p);
 		if (machine_order(local, &order, &err) == 0)
-			tell(local, DAEMON_INFO, orders[action].verb, why);
+			machine_tell(local, DAEMON_INFO, orders[action].verb, why);
 	}
 }
 
@@ -611,23 +391,6 @@ int machine_adopt(struct local *local, struct err *err)
 	order.wanted = COPY_RUNNING;
 	order.epoch = (uint64_t)packaged.epoch;
 	return machine_order(local, &order, err);
-}
-
-/* ---- for others to see ---- */
-
-int machine_has_halted(const char *name)
-{
-	return !machine_is_unsure() && machine_state_of(machine_local(name)) == COPY_HALTED;
-}
-
-json_t *machine_names(void)
-{
-	json_t *names = json_array();
-
-	for (const struct local *local = locals; local; local = local->next)
-		if (machine_state_of(local) != COPY_HALTED)
-			json_array_append_new(names, json_string(local->name));
-	return names;
 }
 
 /* ---- all the time ---- */
@@ -665,9 +428,9 @@ static void local_end(struct local *local)
 		local->owes_order = machine_order(local, &order, &err) != 0;
 		local->order = order;
 		local->is_killed = 0;
-		tell(local, DAEMON_WARN, "stops",
-		     lease.is_evicted ? "the others have gone on without this node"
-				      : "this node has no quorum");
+		machine_tell(local, DAEMON_WARN, "stops",
+			     lease.is_evicted ? "the others have gone on without this node"
+					      : "this node has no quorum");
 	}
 	if (local->is_killed || local->killing.data || !is_due(order.stop_by))
 		return;
@@ -772,15 +535,15 @@ void machine_settle(void)
 	if (packaged.has_changed && packaged.is_current && packaged.world.is_quorate &&
 	    !machine_is_unsure()) {
 		orders_update();
-		for (struct local *local = locals; local; local = local->next)
+		for (struct local *local = machine_locals(); local; local = local->next)
 			removed_local_forget(local);
 	}
 	if (packaged.is_halting && turn_is_stuck())
 		halt_without_log();
-	for (struct local *local = locals; local; local = local->next) {
+	for (struct local *local = machine_locals(); local; local = local->next) {
 		while (local->unread_since.ns && is_due(local->read_at))
-			keeper_changed(local->name);
-		must_stay |= owes_failure(local) || (!is_over && owes_stop(local));
+			machine_read(local->name);
+		must_stay |= machine_owes_failure(local) || (!is_over && owes_stop(local));
 		if (!machine_rests_on_lease(local))
 			continue;
 		resting = local;
@@ -810,7 +573,7 @@ int machine_begin(struct err *err)
 	lease.stop_by = conf->policy == CLUSTER_FREEZE ? MONO_NEVER
 						       : mono_add_ms(lease.until, conf->stop_ms);
 	detach_begin();
-	return keepers_watch(&packaged.loop, keeper_changed, err);
+	return keepers_watch(&packaged.loop, machine_read, err);
 }
 
 int machine_is_ending(void)

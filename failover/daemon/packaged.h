@@ -5,7 +5,8 @@
  * Callers: the files of packaged alone.
  *
  *	mirror_io.c	the log and the view, as a world for the planner
- *	machine_io.c	the keepers of this machine, and the lease on which they rest
+ *	machine_io.c	what this machine does with its packages, and the lease on which they rest
+ *	machine_keepers_io.c	the reports and the orders of its keepers
  *	detach_io.c	lets them go on without the daemons
  *	hang_io.c	keepers that hang
  *	turn_io.c	writes the log, and then acts
@@ -119,7 +120,7 @@ enum { RECEIPT_BYTES = TABLE_ENTRY_HEAD_BYTES + sizeof(uint64_t) };
 void mirror_receipt_out(struct bytes_out *out, enum receipt which, uint64_t number);
 int mirror_has_receipt(enum receipt which, uint64_t number);
 
-/* ---- machine_io.c ---- */
+/* ---- machine_keepers_io.c ---- */
 
 /* A package that is on this machine, or was. */
 struct local {
@@ -144,19 +145,35 @@ struct local {
 		sound_with; /* the checksum of the file under which it last lacked nothing; 0: none */
 };
 
-int machine_begin(struct err *err);
-void machine_settle(void);
 struct local *machine_local(const char *name);
-const struct local *machine_locals(void); /* the first of all */
+struct local *machine_locals(void); /* the first of all */
 enum copy_state machine_state_of(const struct local *local);
 int machine_rests_on_lease(const struct local *local);
 
 /* Is it a base that restarts an agent or a unit, or waits to? */
 int machine_is_cycling(const struct local *local);
-void machine_fact(unsigned p, struct turn_fact *fact);
 
 /* Was the copy on this node started with other resources than this file has? Also yes if that cannot be read (S1). */
 int machine_is_outdated(const struct package *package);
+
+/* RC_BUSY: a command acts on that copy, and `local` has been read anew. */
+int machine_order(struct local *local, const struct keeper_order *order, struct err *err);
+json_t *machine_names(void); /* of the packages that are not halted here */
+int machine_has_halted(const char *name);
+int machine_is_unsure(void); /* an order or a report cannot be read just now */
+int machine_owes_failure(const struct local *local); /* to the log */
+void machine_read(const char *name); /* its report and its order, which have changed */
+
+/* Events: one with these words, or those that its report has since `told`. */
+void machine_tell(const struct local *local, enum daemon_weight weight, const char *verb,
+		  const char *why);
+void machine_report_tell(struct local *local);
+
+/* ---- machine_io.c ---- */
+
+int machine_begin(struct err *err);
+void machine_settle(void);
+void machine_fact(unsigned p, struct turn_fact *fact);
 
 /* Before a write that may lead to a start. */
 void machine_lease_want(void);
@@ -164,17 +181,12 @@ void machine_lease_heard(const json_t *progress);
 
 void machine_act(unsigned p, enum turn_action action, const char *why);
 
-/* RC_BUSY: a command acts on that copy, and `local` has been read anew. */
-int machine_order(struct local *local, const struct keeper_order *order, struct err *err);
 void machine_kill(struct local *local);		  /* the keeper and all that it runs */
 int machine_is_unkept(const struct local *local); /* each new keeper ends at once */
-json_t *machine_names(void);			  /* of the packages that are not halted here */
-int machine_has_halted(const char *name);
 int machine_gives_up(void);
 
 /* RC_STATE if this node has for a while been unable to take or to write the lock of that package. */
 int machine_lock_check(const struct package *package, struct err *err);
-int machine_is_unsure(void); /* an order or a report cannot be read just now */
 int machine_is_ending(void); /* its packages, for the lease is over */
 
 /* Let what runs by hand rest on the lease. */

@@ -2,7 +2,7 @@
  *
  * test_packaged_io.c - packaged's turns and keepers, with the test in the place of clusterd and of the keeper.
  *
- * LINK: failover/daemon/turn_io.c failover/daemon/machine_io.c failover/daemon/detach_io.c failover/daemon/disk_loss_io.c failover/daemon/base_loss_io.c keeperclient watch rpc pkg:libsodium
+ * LINK: failover/daemon/turn_io.c failover/daemon/machine_io.c failover/daemon/machine_keepers_io.c failover/daemon/detach_io.c failover/daemon/disk_loss_io.c failover/daemon/base_loss_io.c keeperclient watch rpc pkg:libsodium
  */
 #include <setjmp.h>
 #include <stdarg.h>
