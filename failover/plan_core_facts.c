@@ -84,6 +84,9 @@ static enum why start_bar(const struct plan_world *world, const struct item *ite
 		return of_node[world->nodes[node].state];
 	if (!item->positions[node])
 		return WHY_NOT_LISTED;
+	/* S11: a start would also replace the report by which this boot remembers that copy. */
+	if (copy->is_revoked)
+		return WHY_REVOKED;
 	if (copy->is_disabled)
 		return WHY_DISABLED;
 	if (copy->lacks == FAILURE_DISK)

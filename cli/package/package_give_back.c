@@ -34,6 +34,7 @@ static int stop_judge(struct admin *admin, const char *name)
 
 		report = (struct keeper_report){ .has_leftovers = member_is_true(copy,
 										 "leftovers") };
+		report.has_leftovers |= member_is_true(copy, "revoked");
 		snprintf(report.text, sizeof report.text, "%s", member_text(here, "text"));
 		json_decref(here);
 		json_decref(survey);

@@ -804,6 +804,9 @@ guest_add() {
 	on b cmgetconf | sed '/^GUARDED_DISK/s/db/other/' | install -m 600 /dev/stdin unguarded.conf
 	run ! on b cmapplyconf -f -C unguarded.conf
 	[[ $output == *'left something'* ]]
+	on b holdfast package show --file db | sed /agent_disks_only/d | install -m 600 /dev/stdin db.conf
+	run ! on b holdfast package add --replace db.conf
+	[[ $output == *'cannot change'* ]]
 	nodes power off a
 	nodes power on a
 	on b holdfast package start -t 120 rival

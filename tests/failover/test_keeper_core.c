@@ -112,6 +112,15 @@ static void each_stop_has_its_drain_until_the_lease_ends(void **state)
 	assert_false(core.run.halt_failure);
 }
 
+static void nothing_drains_while_lockd_ends_the_lock(void **state)
+{
+	(void)state;
+	running(AGENT, 0);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	core.is_doomed = 1;
+	THEN(ends(1, OUTCOME_LINGERS), "kill1");
+}
+
 static void the_drain_of_a_script_without_a_timeout_ends_too(void **state)
 {
 	(void)state;
@@ -939,6 +948,7 @@ int main(void)
 		cmocka_unit_test(only_the_first_service_goes_ahead),
 		cmocka_unit_test(the_start_of_a_guest_finishes_or_leaves_something),
 		cmocka_unit_test(each_stop_has_its_drain_until_the_lease_ends),
+		cmocka_unit_test(nothing_drains_while_lockd_ends_the_lock),
 		cmocka_unit_test(the_drain_of_a_script_without_a_timeout_ends_too),
 		cmocka_unit_test(a_base_restarts_an_agent_after_its_dependants),
 		cmocka_unit_test(maintenance_does_not_end_a_restart_that_fails),

@@ -24,7 +24,7 @@ static struct plan_world seen;
 static struct plan plan;
 static int is_stormy;
 static uint16_t started[WORLD_PACKAGES];
-static unsigned met[TURN_GIVE_UP + 1], moves, unrests, clearings, promoted_attaches;
+static unsigned met[TURN_GIVE_UP + 1], moves, unrests, clearings, promoted_attaches, revocations;
 
 static const char *const verbs[] = { "",       "start",	 "stop",  "promote", "demote",
 				     "detach", "attach", "cycle", "forget",  "give up for" };
@@ -64,6 +64,7 @@ static int keepers_are_idle(unsigned n)
 {
 	WORLD_EACH_PACKAGE (p, w)
 		if (w->machines[n].keepers[p].has_leftovers ||
+		    (w->machines[n].keepers[p].is_left && w->machines[n].keepers[p].has_keeper) ||
 		    (w->machines[n].keepers[p].state &&
 		     w->machines[n].keepers[p].state != COPY_DETACHED))
 			return 0;
@@ -120,6 +121,12 @@ static int keeper_go(unsigned p, unsigned n)
 		keeper->halt_failure = FAILURE_HALT;
 		keeper->has_leftovers = 1;
 		w->left[n][p] = w->machines[n].is_promoted[p] ? LEFT_PROMOTED : LEFT_COPY;
+	} else if (is_stormy && before == COPY_HALTING && p == 0 && w->conf.guards_count &&
+		   chance(300)) {
+		sim_say(sim, "    p%u gives up its disks on n%u", p, n);
+		keeper->halt_failure = FAILURE_HALT;
+		keeper->is_left = 1;
+		revocations++;
 	}
 	if (keeper->state <= COPY_RUNNING)
 		w->machines[n].is_promoted[p] = 0;
@@ -149,6 +156,8 @@ static void keeper_obey(unsigned p, unsigned n, enum turn_action action)
 	} else if (action == TURN_FORGET) {
 		keeper->has_keeper = keeper->failure = keeper->halt_failure = 0;
 		keeper->has_leftovers = 0;
+	} else if (keeper->is_left && action == TURN_START) {
+		sim_violated(sim, "p%u starts beside its revoked copy on n%u", p, n);
 	} else if (keeper->state == COPY_DETACHED && action == TURN_STOP) {
 		sim_violated(sim, "the log has forgotten the detached p%u on n%u", p, n);
 	} else if (keeper->state >= orders[action].first && keeper->state <= orders[action].last) {
@@ -365,6 +374,9 @@ static void calm(void)
 			unsigned n = 1 + (first + i) % w->nodes;
 
 			w->machines[n].is_detaching = 0;
+			if (w->machines[n].keepers[0].is_left && chance(100))
+				machine_die(n);
+			is_busy |= w->machines[n].keepers[0].is_left;
 			is_busy |= w->log.nodes[n].state != NODE_UP;
 			node_recover(n);
 			is_busy |= unseen_forget(n);
@@ -450,6 +462,7 @@ static void no_seed_breaks_a_rule(void **state)
 		assert_true(met[action] >= 20);
 	assert_true(moves >= 100);
 	assert_true(clearings >= 20);
+	assert_true(revocations >= 10);
 	assert_true(promoted_attaches >= 3);
 	/* Packages come to rest by their own choice, but for rare tangles. */
 	assert_true(unrests <= sim_runs(RUNS) / 2000);

@@ -150,7 +150,8 @@ static const char *clash(const struct package_world *w, unsigned p, unsigned n)
 			     (it->condition == NEEDS_UP && it->location == ON_DIFFERENT_NODE)))
 			continue;
 		WORLD_EACH_NODE (m, w)
-			if (holds(w, q, m) && (m == n || it->location == ON_ALL_NODES))
+			if ((holds(w, q, m) || w->machines[m].keepers[q].is_left) &&
+			    (m == n || it->location == ON_ALL_NODES))
 				return "beside a rival";
 	}
 	return weight > w->conf.nodes[n].limits[0].value ? "beyond the capacity" : NULL;
