@@ -400,6 +400,26 @@ static int is_in_force(const json_t *status, const void *context)
 	return awaited.is_overtaken || member_is(config, "hash", awaited.hash);
 }
 
+/* A clusterd that has taken a new file asks its arbiters anew. Until then status would call the cluster unprotected. */
+static void arbiters_await(struct admin *admin, unsigned node)
+{
+	enum { MOST_MS = 3000, LOOK_MS = 50 };
+	const mono_t until = mono_add_ms(clock_now(), MOST_MS);
+
+	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_MS))) {
+		json_t *status = admin_status(admin, node), *it;
+		int is_known = 1;
+		size_t i;
+
+		json_array_foreach (json_object_get(status, "arbiters"), i, it) {
+			is_known &= !member_is(it, "state", "unknown");
+		}
+		json_decref(status);
+		if (is_known || mono_reached(clock_now(), until))
+			return;
+	}
+}
+
 static int node_await(struct admin *admin, unsigned node)
 {
 	if (admin_await(admin, node, "put the configuration in force", is_in_force, NULL))
@@ -407,6 +427,7 @@ static int node_await(struct admin *admin, unsigned node)
 	if (awaited.is_overtaken)
 		return ADMIN_FAIL(admin, RC_STATE, "see cmgetconf",
 				  "another change has replaced this one on %s", admin->names[node]);
+	arbiters_await(admin, node);
 	return 0;
 }
 
