@@ -72,20 +72,34 @@ int address_towards(const char *peer, char ip[ADDRESS_TEXT_BYTES])
 	return rc;
 }
 
-/* The flags of all interfaces that have it, and IFF_UP if there is any. */
-static unsigned interface_flags(const char *ip)
+/* Returns their number; 0: it is no IP address. */
+static size_t bytes_of(const struct sockaddr *address, uint8_t bytes[CLUSTER_IP_BYTES])
 {
-	uint8_t wanted[CLUSTER_IP_BYTES], found[CLUSTER_IP_BYTES];
+	char text[ADDRESS_TEXT_BYTES];
+
+	return address && text_of(address, text) == 0 ? cluster_conf_ip(text, bytes) : 0;
+}
+
+static int is_same(const struct ifaddrs *own, const uint8_t *ip, size_t bytes)
+{
+	uint8_t address[CLUSTER_IP_BYTES];
+
+	return bytes_of(own->ifa_addr, address) == bytes && memcmp(address, ip, bytes) == 0;
+}
+
+/* The flags of all interfaces with an address that matches it, and IFF_UP if there is any. */
+static unsigned interface_flags(const char *ip, int (*matches)(const struct ifaddrs *own,
+							       const uint8_t *ip, size_t bytes))
+{
+	uint8_t wanted[CLUSTER_IP_BYTES];
 	size_t bytes = cluster_conf_ip(ip, wanted);
 	unsigned flags = 0;
-	char text[ADDRESS_TEXT_BYTES];
 	struct ifaddrs *all;
 
 	if (!bytes || getifaddrs(&all) != 0)
 		return 0;
 	for (const struct ifaddrs *it = all; it; it = it->ifa_next)
-		if (it->ifa_addr && text_of(it->ifa_addr, text) == 0 &&
-		    cluster_conf_ip(text, found) == bytes && memcmp(found, wanted, bytes) == 0)
+		if (matches(it, wanted, bytes))
 			flags |= it->ifa_flags | IFF_UP;
 	freeifaddrs(all);
 	return flags;
@@ -95,12 +109,31 @@ int address_is_local(const char *ip)
 {
 	uint8_t bytes[CLUSTER_IP_BYTES];
 
-	return cluster_conf_ip(ip, bytes) && (is_loopback(ip) || interface_flags(ip));
+	return cluster_conf_ip(ip, bytes) && (is_loopback(ip) || interface_flags(ip, is_same));
 }
 
 int address_lacks_link(const char *ip)
 {
-	const unsigned flags = interface_flags(ip);
+	const unsigned flags = interface_flags(ip, is_same);
+
+	return flags && !(flags & IFF_RUNNING);
+}
+
+static int subnet_has(const struct ifaddrs *own, const uint8_t *ip, size_t bytes)
+{
+	uint8_t address[CLUSTER_IP_BYTES], mask[CLUSTER_IP_BYTES];
+
+	if (bytes_of(own->ifa_addr, address) != bytes || bytes_of(own->ifa_netmask, mask) != bytes)
+		return 0;
+	for (size_t i = 0; i < bytes; i++)
+		if ((address[i] ^ ip[i]) & mask[i])
+			return 0;
+	return 1;
+}
+
+int address_subnet_lacks_link(const char *ip)
+{
+	const unsigned flags = interface_flags(ip, subnet_has);
 
 	return flags && !(flags & IFF_RUNNING);
 }

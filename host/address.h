@@ -3,7 +3,7 @@
  * address.h - the address of a host, and whether an address is this machine's.
  *
  * Callers: the commands that make a cluster. They may block, so no daemon calls them, but for
- * address_lacks_link().
+ * those about links.
  */
 #ifndef HOLDFAST_ADDRESS_H
 #define HOLDFAST_ADDRESS_H
@@ -20,6 +20,9 @@ int address_is_local(const char *ip);
 
 /* Is it on an interface of this machine, and that has no link? It asks only the kernel. */
 int address_lacks_link(const char *ip);
+
+/* Has this machine an address in its subnet, and only on interfaces without a link? */
+int address_subnet_lacks_link(const char *ip);
 
 /* Does something take a TCP connection there? The time is for each address of the host. */
 int address_listens(const char *host, unsigned port, int timeout_ms);

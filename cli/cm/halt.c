@@ -364,6 +364,7 @@ static void outages_warn(struct admin *admin, const json_t *survey, nodes_t node
 		admin_say(admin, "warning", "warning: package %s will run nowhere%s%s", name,
 			  why[0] ? ": " : "", why);
 	}
+	steps_links_warn(admin, plan);
 	json_decref(plan);
 }
 
@@ -404,6 +405,8 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 	} else if (rc == 0) {
 		if (is_forced && !is_all && member_is_true(survey, "quorate"))
 			outages_warn(admin, survey, nodes);
+		if (is_forced && nodes_have(nodes, admin->self))
+			change_folder_warn(admin, survey, NULL);
 		rc = voteless_first_halt(admin, nodes, first, is_all, &survey);
 	}
 	json_decref(survey);

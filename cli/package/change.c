@@ -526,7 +526,13 @@ int change_one(struct admin *admin, const char *name, const char *op, json_t *fi
 	fields = fields ?: json_object();
 	if (!json_object_get(fields, "on"))
 		json_object_set(fields, "on", json_object_get(before, "asked"));
+	if (goal == GOAL_DOWN || goal == GOAL_ELSEWHERE)
+		change_folder_warn(admin, before, name);
 	rc = change_ask(admin, name, op, fields, &answer);
+	if (rc && goal == GOAL_DOWN &&
+	    member_text(member_named(before, "packages", name), "by_hand")[0])
+		snprintf(admin->err.next, sizeof admin->err.next,
+			 "where it runs by hand: holdfast package give-back --stop %s", name);
 	names = names_involved(name, answer, before, with_stops);
 	if (rc == 0 && cm_given.is_preview)
 		steps_tell(admin, answer);
@@ -620,7 +626,8 @@ int change_maintenance(struct admin *admin, const char *name, int is_on)
 		return admin->err.rc;
 	if (!cm_given.is_preview)
 		admin_say(admin, "done", "Package %s is %s.", name,
-			  is_on ? "in maintenance: nothing restarts or moves it unasked"
+			  is_on ? "in maintenance: nothing restarts or moves it unasked. Stop what "
+				  "you start by hand before you end that"
 				: "out of maintenance");
 	return 0;
 }

@@ -57,6 +57,9 @@ unsigned change_tell(struct admin *admin, const json_t *names, const json_t *bef
 /* Is this subnet, or that of this address, up on that node? 1 or 0; -1: it does not tell. */
 int change_has_link(const char *node, const char *ip);
 
+/* Before a stop of that package of the survey; NULL: of all. It tells a caller who is inside one of its mounts. */
+void change_folder_warn(struct admin *admin, const json_t *survey, const char *name);
+
 /* What both front ends ask alike. */
 int change_move(struct admin *admin, const char *name);
 int change_delete(struct admin *admin, const char *name);

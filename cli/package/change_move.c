@@ -2,9 +2,14 @@
  *
  * change_move.c - a move that the admin asks for. Nothing is stopped that is known not to start again; see change.h.
  */
+#include <limits.h>
+#include <unistd.h>
+
+#include "base/path.h"
 #include "cli/package/change.h"
 #include "cli/package/probe.h"
 #include "cluster/client/clusterd_client_io.h"
+#include "failover/package_names_wire.h"
 
 enum { LINK_MS = 2000 };
 
@@ -22,6 +27,37 @@ static const struct package *public_read(const json_t *survey, const char *name)
 
 	json_decref(answer);
 	return rc ? NULL : &package;
+}
+
+static int mounts_folder(const struct package *package, const char *folder)
+{
+	for (unsigned r = 0; package && r < package->resources_count; r++) {
+		const char *point = package_mount_point(&package->resources[r]);
+
+		if (point && (paths_equal(folder, point) || path_is_below(folder, point)))
+			return 1;
+	}
+	return 0;
+}
+
+void change_folder_warn(struct admin *admin, const json_t *survey, const char *name)
+{
+	char folder[PATH_MAX];
+	const json_t *it;
+	size_t i;
+
+	if (!admin->self || !getcwd(folder, sizeof folder))
+		return;
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		if ((name && !member_is(it, "name", name)) || !member_is_true(it, "locked") ||
+		    !member_has(it, "on", admin->names[admin->self]) ||
+		    !mounts_folder(public_read(survey, member_text(it, "name")), folder))
+			continue;
+		cli_warn(admin->cli,
+			 "the working directory is on a file system of %s, whose stop here ends "
+			 "this command and your shell",
+			 member_text(it, "name"));
+	}
 }
 
 /* Does this one of a survey run, and must it be where the promoted copy of `name` is? */

@@ -32,7 +32,7 @@ static void line_tell(struct admin *admin, char sign, const json_t *line,
 	if (member_has(public, "lines", text))
 		admin_say(admin, "difference", "  %c %s", sign, text);
 	else
-		admin_say(admin, "difference", "  %c %.*s (not shown)", sign,
+		admin_say(admin, "difference", "  %c %.*s (may hold a secret)", sign,
 			  (int)(head + strcspn(text + head, " ")), text);
 	json_decref(public);
 }

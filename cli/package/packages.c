@@ -507,6 +507,28 @@ static void step_tell(struct admin *admin, json_t *step)
 	json_object_set_new(step, "script", script);
 }
 
+void steps_links_warn(struct admin *admin, const json_t *answer)
+{
+	enum { HERE_MS = 2000 };
+	json_t *heres = NULL, *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(answer, "steps"), i, it) {
+		const char *name = member_text(it, "package"), *node = member_text(it, "node"), *ip;
+
+		if (!member_is(it, "action", "start"))
+			continue;
+		heres = heres ?: clusterd_ask_all(admin->status, "packages-here", HERE_MS);
+		ip = member_text(json_object_get(json_object_get(heres, node), "unlinked"), name);
+		if (ip[0])
+			admin_say(admin, "warning",
+				  "warning: %s cannot start on %s: the network of %s has no link "
+				  "there",
+				  name, node, ip);
+	}
+	json_decref(heres);
+}
+
 void steps_tell(struct admin *admin, const json_t *answer)
 {
 	json_t *it;
@@ -533,6 +555,7 @@ void steps_tell(struct admin *admin, const json_t *answer)
 		output_object(&admin->out, json_pack("{s:s, s:O, s:s}", "kind", "stranded",
 						     "package", it, "why", why));
 	}
+	steps_links_warn(admin, answer);
 	if (!member_count(answer, "steps") && !member_count(answer, "stranded"))
 		admin_say(admin, "preview", "No package would start or stop.");
 }

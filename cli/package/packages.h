@@ -78,6 +78,9 @@ const char *package_proof_wait(struct admin *admin, const json_t *package, char 
 /* The `steps` of an answer, and its `stranded`. */
 void steps_tell(struct admin *admin, const json_t *answer);
 
+/* A part of that: the starts that lack a link. The planner sees only a monitored_subnet. */
+void steps_links_warn(struct admin *admin, const json_t *answer);
+
 /* For the preview of a command about nodes. It says nothing in a cluster without packages. */
 void packages_foretell(struct admin *admin, const char *verb, nodes_t nodes);
 

@@ -219,7 +219,9 @@ static void guards_look(struct survey *survey, const json_t *report)
 		return;
 	json_object_foreach (json_object_get(report, "unreached"), lock, how) {
 		if (strcmp(lock, "*") != 0)
-			survey_find(survey, SURVEY_DEGRADED, "that lock cannot be used there",
+			survey_find(survey, SURVEY_DEGRADED,
+				    "that lock cannot be used there; its package leaves after "
+				    "disk_timeout, which may cost a reboot",
 				    "on NAMES: holdfast status",
 				    "it does not reach a guarded disk of %s", lock);
 	}

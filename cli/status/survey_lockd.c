@@ -296,7 +296,8 @@ static void enforcement_look(struct survey *survey, const json_t *lock, const ch
 			    "its holder %s is new, and its key has not been read yet", node);
 	else if (lacks_key)
 		survey_find(survey, SURVEY_DEGRADED, effect,
-			    "if it stays so, check that --guard names no copy of the disks",
+			    "if it stays so while that node runs, check that --guard names no copy "
+			    "of the disks",
 			    "the data disks show no key of its holder %s", node);
 }
 

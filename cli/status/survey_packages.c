@@ -133,8 +133,16 @@ static void package_look(struct survey *survey, const json_t *it)
 		     "cmmodpkg -e");
 }
 
+static void standby_link_tell(struct survey *survey, json_t *package, const char *node)
+{
+	member_add(package, "unlinked", node);
+	if (member_count(package, "on"))
+		survey_find(survey, SURVEY_DEGRADED, "a failover to that node would fail",
+			    "mend the link", "the network of its address has no link on %s", node);
+}
+
 /* `heres`: by name of node, its answer to "packages-here". */
-static void resources_look(struct survey *survey, const json_t *package, json_t *heres)
+static void resources_look(struct survey *survey, json_t *package, json_t *heres)
 {
 	char next[TEXT_BYTES];
 	const char *node;
@@ -171,7 +179,9 @@ static void resources_look(struct survey *survey, const json_t *package, json_t 
 			survey_find(survey, SURVEY_DEGRADED, "two nodes may write its data",
 				    "end that now, and keep it from coming back at the boot",
 				    "its %s on %s too, outside the cluster", stray, node);
-		if (address[0])
+		if (address[0] && !member_has(package, "on", node))
+			standby_link_tell(survey, package, node);
+		else if (address[0])
 			survey_find(
 				survey, SURVEY_DEGRADED, "its clients have lost it",
 				"mend the link, or: holdfast package move; with a "
@@ -221,8 +231,7 @@ static void daemons_look(struct survey *survey, json_t *heres)
 void survey_packages(struct survey *survey)
 {
 	struct err err = { 0 };
-	json_t *heres = NULL;
-	const json_t *it;
+	json_t *heres = NULL, *it;
 	size_t i;
 
 	if (!member_is_true(survey->cluster, "packages"))
@@ -282,12 +291,13 @@ void survey_packages_lose(struct survey *survey, const char *node)
 	starts = member_made(row, "starts", json_object);
 	json_array_foreach (json_object_get(plan, "steps"), i, it) {
 		const char *name = member_text(it, "package"), *to = member_text(it, "node");
-		const json_t *copy = member_named(member_named(survey->packages, "packages", name),
-						  "nodes", to);
+		const json_t *package = member_named(survey->packages, "packages", name);
+		const json_t *copy = member_named(package, "nodes", to);
 
 		if (!member_is(it, "action", "start") && !member_is(it, "action", "promote"))
 			continue;
-		if (script_fails_start(json_object_get(copy, "script")))
+		if (script_fails_start(json_object_get(copy, "script")) ||
+		    member_has(package, "unlinked", to))
 			survey_clause(text, sizeof text, "; ", "%s would fail on %s", name, to);
 		else
 			member_add(starts, to, name);

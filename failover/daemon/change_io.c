@@ -222,9 +222,11 @@ static int stop(struct change *change)
 		      running_on(&change->world.states[p]) & running_on(state) &
 			      ~plan->targets[change->p])) &&
 		    !member_is_true(change->request, "with_dependants"))
-			return err_set(&change->err, RC_STATE, "stop that first",
-				       "package %s: is needed by %s", name_of(change),
-				       change->world.packages[p]->name);
+			return err_set(
+				&change->err, RC_STATE,
+				"stop that first, or: holdfast package stop --with-dependants",
+				"package %s: is needed by %s", name_of(change),
+				change->world.packages[p]->name);
 	return stranded_refuse(change, before) ?: done(change, "stops", " on ", nodes);
 }
 

@@ -319,6 +319,30 @@ static json_t *strays_make(size_t most)
 	return strays;
 }
 
+/* An address that a copy has here, or that a start here would need. */
+static json_t *unlinked_make(size_t most)
+{
+	json_t *unlinked = json_object();
+
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		const struct package *package = packaged.world.packages[p];
+
+		for (unsigned r = 0; r < package->resources_count; r++) {
+			const struct resource *it = &package->resources[r];
+
+			if (it->kind == RESOURCE_ADDRESS && json_object_size(unlinked) < most &&
+			    (copy_state_of(p, packaged.self)
+				     ? address_lacks_link(it->name)
+				     : !it->ip.standby &&
+					       package_may_run_on(package,
+								  node_name(packaged.self)) &&
+					       address_subnet_lacks_link(it->name)))
+				json_object_set_new(unlinked, package->name, json_string(it->name));
+		}
+	}
+	return unlinked;
+}
+
 static json_t *full_find(void)
 {
 	char state[PATH_MAX];
@@ -332,7 +356,7 @@ static json_t *full_find(void)
 void list_troubles_run(struct rpc_call *call)
 {
 	enum { NAMED_MAX = 32 };
-	json_t *halted = json_object(), *unlinked = json_object(), *restarts = json_object();
+	json_t *halted = json_object(), *restarts = json_object();
 	json_t *restarting = json_object(), *unkept = json_array();
 
 	for (const struct local *local = machine_locals(); local; local = local->next)
@@ -359,20 +383,9 @@ void list_troubles_run(struct rpc_call *call)
 	for (const struct local *local = machine_locals(); local; local = local->next)
 		if (machine_is_unkept(local) && json_array_size(unkept) < NAMED_MAX)
 			json_array_append_new(unkept, json_string(local->name));
-	FOR_EACH_PACKAGE (p, &packaged.world) {
-		const struct package *package = packaged.world.packages[p];
-
-		for (unsigned r = 0;
-		     copy_state_of(p, packaged.self) && r < package->resources_count; r++)
-			if (package->resources[r].kind == RESOURCE_ADDRESS &&
-			    json_object_size(unlinked) < NAMED_MAX &&
-			    address_lacks_link(package->resources[r].name))
-				json_object_set_new(unlinked, package->name,
-						    json_string(package->resources[r].name));
-	}
-	rpc_call_ok(call,
-		    json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:s*, s:o*}", "halted_services",
-			      halted, "unlinked", unlinked, "restarts", restarts, "restarting",
-			      restarting, "unkept", unkept, "strays", strays_make(NAMED_MAX),
-			      "unwritten", turn_unwritten(), "full", full_find()));
+	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:s*, s:o*}", "halted_services",
+				    halted, "unlinked", unlinked_make(NAMED_MAX), "restarts",
+				    restarts, "restarting", restarting, "unkept", unkept, "strays",
+				    strays_make(NAMED_MAX), "unwritten", turn_unwritten(), "full",
+				    full_find()));
 }

@@ -265,8 +265,8 @@ packages() {
 	diff <(head -n 5 <<<"$output") - <<-'LINES'
 		Changes to package db:
 		  - priority 5
-		  - service_cmd (not shown)
-		  + service_cmd (not shown)
+		  - service_cmd (may hold a secret)
+		  + service_cmd (may hold a secret)
 		  + service_user db
 	LINES
 }

@@ -101,6 +101,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'one would run nowhere: .*b is paused' package plan --lose a --pause b
 	nodes unplug b 2
 	eventually says 1 'network of 10.13.2.77 is down on b' package move one --preview
+	eventually says 1 'its address has no link on b' on a holdfast status
+	[[ $output == *'one would fail on b'* ]]
+	says 0 'one cannot start on b' package plan --lose a
+	says 0 'one cannot start on b' on a cmhaltnode -f -t a
 	nodes plug b 2
 	on a cmmodpkg -d -n b one
 	says 0 'no other node is allowed' package list one

@@ -43,6 +43,7 @@ load disks
 	db_add
 	runs_on a
 	run ! on b mount /dev/shared/db /mnt
+	[[ $(on a env -C /run/db holdfast package move --preview db b 2>&1) == *'and your shell'* ]]
 	on a holdfast package move db b
 	runs_on b
 	nothing_is_lost b
