@@ -142,11 +142,11 @@ static int start(struct change *change)
 			       first_of(running));
 	state->is_halted = 0;
 	state->is_enabled |= enables;
-	FOR_EACH_NODE_OF (n, nodes ?: ALL_NODES) {
+	FOR_EACH_NODE_OF (n, nodes ?: ALL_NODES)
 		state->copies[n].is_halted = 0;
+	FOR_EACH_NODE_OF (n, (nodes && !is_failover(change) ? nodes : ALL_NODES))
 		if (enables)
 			state->copies[n].failures = 0;
-	}
 	if (is_failover(change))
 		leftovers_forget(state, ALL_NODES);
 	else if (enables)

@@ -55,6 +55,14 @@ starts() { wc -l <"$NODES/starts"; }
 
 has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 
+@test "a start on one node forgets the failures on all" {
+	run ! package add late --agent ocf:heartbeat:symlink,link=/run/late/link,target=/etc/passwd
+	on a mkdir /run/late
+	package start late --node a
+	is late 'all(.nodes[]; .failures == 0)'
+	drop late
+}
+
 @test "status tells of a service that is down for a restart" {
 	touch "$NODES/ready"
 	package add slow --set service_restart=2 --set "service_ready_cmd=test -e $NODES/ready" -- sleep 3611
