@@ -49,6 +49,8 @@ struct package_setting {
 	const char *name, *value;
 };
 
+enum after_crash { AFTER_CRASH_AUTO, AFTER_CRASH_STOP, AFTER_CRASH_IGNORE };
+
 struct resource {
 	enum resource_kind kind;
 	const char *name; /* the value of the line that begins it */
@@ -74,6 +76,7 @@ struct resource {
 			const char *type;
 			int is_disks_only;   /* agent_disks_only */
 			int is_stop_trusted; /* agent_trust_stop */
+			enum after_crash after_crash;
 		} agent;
 		struct {
 			/* Without a command, a script of the package starts it with cmrunserv. */

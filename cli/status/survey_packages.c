@@ -155,6 +155,8 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 						  member_text(package, "name"));
 		const char *stray = member_text(json_object_get(here, "strays"),
 						member_text(package, "name"));
+		const char *agent = member_text(json_object_get(here, "outlasted"),
+						member_text(package, "name"));
 		const json_int_t restarts = member_number(json_object_get(here, "restarts"),
 							  member_text(package, "name"));
 		const char *doing = json_string_value(json_object_get(
@@ -175,6 +177,11 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 				    "it had a restart on %s within the last hour (%lld since its "
 				    "start)",
 				    node, restarts);
+		if (agent[0])
+			survey_find(survey, SURVEY_DEGRADED, "it may act on two nodes",
+				    "undo its start there; see agent_after_crash in "
+				    "holdfast-package.conf(5)",
+				    "its agent %s has outlasted a crash of %s", agent, node);
 		if (stray[0])
 			survey_find(survey, SURVEY_DEGRADED, "two nodes may write its data",
 				    "end that now, and keep it from coming back at the boot",

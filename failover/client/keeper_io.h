@@ -84,6 +84,12 @@ int keeper_read(const char *name, struct keeper_report *report, json_t **resourc
 /* The text with which it was started; free() it. NULL: none. */
 char *keeper_text(const char *name);
 
+/* The ending of a record in the state folder: agents of that package have started, and not stopped. */
+#define KEEPER_STARTED "started"
+
+/* The exit status of holdfast-keeper --after-crash. The later outweighs the earlier; any other is as unknown. */
+enum crash_finding { CRASH_CLEAR, CRASH_STOPPED = 10, CRASH_UNKNOWN, CRASH_RUNS };
+
 /* An empty folder beside those of the keepers: the state folder lacks some leftovers or detached copies. Then any package may
  * have left something on any node. */
 #define KEEPER_UNSAVED ".unsaved"

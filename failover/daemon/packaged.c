@@ -143,6 +143,7 @@ static void settle(uv_prepare_t *handle)
 	(void)handle;
 	wake_at = MONO_NEVER;
 	mirror_settle();
+	crashes_settle();
 	drop_ins_settle();
 	machine_settle();
 	turn_settle();
@@ -201,6 +202,7 @@ static int begin(struct err *err)
 	    rpc_server_open(&server, &packaged.loop, &service, err))
 		return err->rc;
 	values_begin();
+	crashes_begin();
 	return machine_begin(err);
 }
 

@@ -9,6 +9,7 @@
  *	machine_keepers_io.c	the reports and the orders of its keepers
  *	detach_io.c	lets them go on without the daemons
  *	hang_io.c	keepers that hang
+ *	crash_io.c	agents that have outlasted a crash
  *	turn_io.c	writes the log, and then acts
  *	disk_loss_io.c	packages that have lost their guarded disks
  *	base_loss_io.c	and those that have lost a package which they need
@@ -204,6 +205,13 @@ void detach_settle(const struct local *resting);
 int detach_is_wanted(void);
 void detach_run(struct rpc_call *call);
 void detach_undo_run(struct rpc_call *call);
+
+/* ---- crash_io.c ---- */
+
+void crashes_begin(void);
+void crashes_settle(void);
+json_t *crashes_list(
+	size_t most); /* by name of a package, an agent of an earlier boot that still runs */
 
 /* ---- hang_io.c ---- */
 

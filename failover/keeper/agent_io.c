@@ -50,6 +50,7 @@ struct agent {
 	int is_unsure;	   /* the last look took an answer for "not running" that may be an error */
 	int may_be_broken; /* its status says "dead", as does a script that fails */
 	uint32_t limit_ms; /* for each look; 0: only that of the whole call */
+	uint32_t change_ms; /* likewise, for any other action */
 	char path[PATH_MAX], said[1024];
 };
 
@@ -116,7 +117,7 @@ static void agent_prepare(struct agent *agent, const struct keeper *keeper,
 	const char *type = resource->agent.type, *name = strrchr(type, ':') + 1;
 
 	agent->resource = resource;
-	agent->limit_ms = 0;
+	agent->limit_ms = agent->change_ms = 0;
 	agent->form = *type == 'o' ? AGENT_OCF : *type == 'l' ? AGENT_LSB : AGENT_HEARTBEAT;
 	snprintf(agent->path, sizeof agent->path, "/etc/ha.d/resource.d/%s", name);
 	if (agent->form == AGENT_OCF)
@@ -139,6 +140,7 @@ static int agent_run(struct agent *agent, const char *action, uint32_t ms, uint3
 				 .name = name,
 				 .trusted = agent->path,
 				 .is_quoted = 1,
+				 .limit_ms = agent->change_ms,
 				 .out_bytes = sizeof agent->said };
 	unsigned count = 1;
 
@@ -391,23 +393,49 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	return err->rc;
 }
 
-enum agent_sight agent_probe(const struct keeper *keeper, const struct resource *resource,
-			     uint32_t limit_ms)
+static enum agent_sight sight_of(int status)
 {
-	struct agent agent;
-	struct err ignored;
-	int status;
-
-	if (settings_check(keeper, resource, &ignored))
-		return AGENT_AILS;
-	agent_prepare(&agent, keeper, resource);
-	agent.limit_ms = limit_ms;
-	status = agent_look(&agent, 0, &ignored);
 	if (status == OCF_SUCCESS || status == OCF_PROMOTED)
 		return AGENT_RUNS;
 	if (status == OCF_NOT_RUNNING || status == RC_UNSUPPORTED || is_unfit(status))
 		return AGENT_ABSENT;
 	return status == RC_TIMEOUT ? AGENT_SILENT : AGENT_AILS;
+}
+
+enum agent_sight agent_probe(const struct keeper *keeper, const struct resource *resource,
+			     uint32_t limit_ms)
+{
+	struct agent agent;
+	struct err ignored;
+
+	if (settings_check(keeper, resource, &ignored))
+		return AGENT_AILS;
+	agent_prepare(&agent, keeper, resource);
+	agent.limit_ms = limit_ms;
+	return sight_of(agent_look(&agent, 0, &ignored));
+}
+
+int agent_is_stop_trusted(const struct resource *resource)
+{
+	return resource->agent.is_stop_trusted ||
+	       strcmp(basename(strrchr(resource->agent.type, ':') + 1), "aws-vpc-route53") == 0;
+}
+
+enum agent_sight agent_after_crash(const struct keeper *keeper, const struct resource *resource,
+				   int stops)
+{
+	/* Until xinetd runs, its probe says "not running" and its stop does nothing. Its monitor fails then. */
+	const uint32_t every_ms = package_agent_setting(resource, "Xinetd", "service") ? 1000 : 0;
+	struct agent agent;
+	struct err ignored;
+
+	agent_prepare(&agent, keeper, resource);
+	agent.limit_ms = resource->monitor_ms;
+	agent.change_ms = resource->halt_ms;
+	if (stops && agent_run(&agent, "stop", resource->halt_ms, 0, &ignored) == 0 &&
+	    agent_is_stop_trusted(resource))
+		return AGENT_ABSENT;
+	return sight_of(agent_look(&agent, every_ms, &ignored));
 }
 
 /* A probe costs as much as a start, and a takeover waits for it. An address has no process, and a free device no mount. */
@@ -614,7 +642,7 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 			return 0;
 		return was_unreached() ? STOP_UNCONFIRMED : RC_STATE;
 	}
-	if (resource->agent.is_stop_trusted || strcmp(basename(agent.path), "aws-vpc-route53") == 0)
+	if (agent_is_stop_trusted(resource))
 		return 0;
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
 	if (is_running(status)) {
@@ -682,6 +710,7 @@ static int remains_force(const struct keeper *keeper, const struct resource *res
 const struct resource_driver agent_driver = {
 	.needs = program_needs,
 	.validate = agent_validate,
+	.start_begin = crash_record,
 	.start = agent_start,
 	.check = agent_check,
 	.stop = agent_stop,

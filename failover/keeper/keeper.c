@@ -7,6 +7,7 @@
  *	holdfast-keeper --probe		is anything of it in use here? Then a line on stdout says what, and one the cure.
  *					With exit status 1 they say what could not be seen.
  *	holdfast-keeper --script	has its control script a flaw here? Then the same two lines, and one for the effect.
+ *	holdfast-keeper --after-crash NAME	have its agents of an earlier boot ended? Exit as enum crash_finding.
  *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-script.
  */
 #include "failover/keeper/keeper.h"
@@ -234,6 +235,20 @@ static int in_group(int (*work)(void))
 	return status;
 }
 
+static int clear(void)
+{
+	return (int)crash_clear(&keeper);
+}
+
+static int after_crash(const char *name)
+{
+	const int has_record = crash_record_open(name);
+
+	if (has_record <= 0)
+		return has_record ? CRASH_UNKNOWN : CRASH_CLEAR;
+	return in_group(clear);
+}
+
 static int trust(const char *path)
 {
 	struct err err = { 0 };
@@ -283,6 +298,8 @@ int main(int argc, char **argv)
 		return in_group(probe);
 	if (argc == 2 && strcmp(argv[1], "--script") == 0)
 		return script();
+	if (argc == 3 && strcmp(argv[1], "--after-crash") == 0)
+		return after_crash(argv[2]);
 	if (argc == 3 && strcmp(argv[1], "--trust") == 0)
 		return trust(argv[2]);
 	if (argc == 2 && argv[1][0] != '-' && fcntl(KEEPER_ALIVE_FD, F_SETLK, &own) == 0 &&

@@ -41,6 +41,12 @@ enum agent_sight {
 enum agent_sight agent_probe(const struct keeper *keeper, const struct resource *resource,
 			     uint32_t limit_ms);
 
+/* The same for the copy of an earlier boot; with `stops`, after a stop. */
+enum agent_sight agent_after_crash(const struct keeper *keeper, const struct resource *resource,
+				   int stops);
+
+int agent_is_stop_trusted(const struct resource *resource);
+
 /* By its order holdfast-handover.service would wait for all units that are starting, and a shutdown would pass it by. */
 void unit_handover_start(void);
 
@@ -223,6 +229,17 @@ int postmaster_pid_clear(const struct resource *resource, struct err *err);
 
 /* Of a valid address. RC_CONFIG: one of its routes would lead to something that the cluster needs. It may wait for a name server. */
 int routes_validate(const struct keeper *keeper, const struct resource *resource, struct err *err);
+
+/* ---- crash_io.c ---- */
+
+resource_call crash_record;				/* before an agent starts */
+void crash_record_drop(const struct keeper_core *core); /* at the end of a halt */
+
+/* 1: stdin has the text that an earlier boot has recorded, locked until this process ends. 0: there is none. -1: unknown. */
+int crash_record_open(const char *name);
+
+/* For that text. It prints the name of the agent of its finding. */
+enum crash_finding crash_clear(const struct keeper *keeper);
 
 /* ---- probe_io.c ---- */
 

@@ -155,6 +155,11 @@ void keeper_say(const char *fmt, ...)
 	(void)fmt;
 }
 
+void crash_record_drop(const struct keeper_core *of)
+{
+	(void)of;
+}
+
 static int removal_rc;
 
 int added_remove(const char *name, struct err *err)
