@@ -21,20 +21,26 @@ const struct option_row halt_options[] = {
 	{ 0 },
 };
 
-/* Does this dependant of the lease stand for packages alone? */
-static int is_for_packages(const char *name, const json_t *status, const json_t *survey)
+/* The first lock that is held there, and is no package's; NULL: none. */
+static const char *command_lock(const json_t *status, const json_t *survey)
 {
 	const json_t *lock;
 	size_t i;
 
+	json_array_foreach (json_object_get(status, "locks"), i, lock) {
+		if (!member_named(survey, "packages", json_string_value(lock) ?: ""))
+			return json_string_value(lock) ?: "";
+	}
+	return NULL;
+}
+
+/* Does this dependant of the lease stand for packages alone? */
+static int is_for_packages(const char *name, const json_t *status, const json_t *survey)
+{
 	if (strcmp(name, "lockd") != 0)
 		return member_is_true(survey, "quorate") &&
 		       (strcmp(name, "packaged") == 0 || strcmp(name, "addresses") == 0);
-	json_array_foreach (json_object_get(status, "locks"), i, lock) {
-		if (!member_named(survey, "packages", json_string_value(lock) ?: ""))
-			return 0;
-	}
-	return member_count(status, "locks") > 0;
+	return member_count(status, "locks") > 0 && !command_lock(status, survey);
 }
 
 static int dependants_check(struct admin *admin, const json_t *status, const json_t *survey)
@@ -53,6 +59,7 @@ static int dependants_check(struct admin *admin, const json_t *status, const jso
 	json_array_foreach (json_object_get(json_object_get(status, "lease"), "dependants"), i,
 			    it) {
 		const char *name = json_string_value(it) ?: "";
+		const int is_lockd = strcmp(name, "lockd") == 0;
 
 		if (strcmp(name, "packaged") == 0 && member_has(survey, "absent", node))
 			admin_say(admin, "warning",
@@ -62,11 +69,12 @@ static int dependants_check(struct admin *admin, const json_t *status, const jso
 		if (is_for_packages(name, status, survey))
 			continue;
 		if (!is_forced)
-			return ADMIN_FAIL(admin, RC_STATE,
-					  halt_detaches
-						  ? "stop that first: only packages can be detached"
-						  : "stop that first, or say -f",
-					  "%s still runs %s", node, name);
+			return ADMIN_FAIL(
+				admin, RC_STATE,
+				halt_detaches ? "stop that first: only packages can be detached"
+					      : "stop that first, or say -f",
+				"%s still runs %s%s", node, is_lockd ? "a command under lock " : "",
+				is_lockd ? command_lock(status, survey) ?: "(unknown)" : name);
 		if (cm_given.is_preview || cm_given.is_verbose)
 			admin_say(admin, "stop", "%s %s on %s.",
 				  cm_given.is_preview ? "Would stop" : "Stopping", name, node);

@@ -223,8 +223,8 @@ static json_t *closed_json(const struct clusterd *daemon)
 	if (!nodes_have(view->replicas, daemon->self) && !log_is_current(daemon))
 		return json_string("this node lacks a part of the log");
 	if (!has_disks_of_view(daemon))
-		return json_string(
-			"the lock disk does not answer, or is not known to be that of the cluster");
+		return json_string("the lock disk does not answer, or is not known yet to be that "
+				   "of the cluster, as after a crash");
 	if (daemon->rivals & ~view->members)
 		return json_sprintf("%.100s runs in a cluster without this node",
 				    clusterd_list(daemon, daemon->rivals & ~view->members, &list));

@@ -510,13 +510,13 @@ static void locks_need_the_disk_of_the_view_and_a_proven_past(void **state)
 	conf.arbiters_count = 1;
 	it.arbiters[0] = (struct clusterd_arbiter){ .conf = &disk, .identity = 77 };
 	view.settings.arbiters[0] = 77;
-	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
+	assert_non_null(strstr(why_closed(), "not known yet to be that of the cluster"));
 	it.arbiters[0].health = ARBITER_BAD;
-	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
+	assert_non_null(strstr(why_closed(), "not known yet to be that of the cluster"));
 	it.arbiters[0].health = ARBITER_GOOD;
 	assert_non_null(strstr(why_closed(), "shows no lockd")); /* the last of the checks */
 	it.arbiters[0].is_in_doubt = 1;
-	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
+	assert_non_null(strstr(why_closed(), "not known yet to be that of the cluster"));
 	it.arbiters[0].is_in_doubt = 0;
 	/* Another history may have the two other disks. */
 	conf.arbiters_count = 3;
@@ -524,11 +524,11 @@ static void locks_need_the_disk_of_the_view_and_a_proven_past(void **state)
 		view.settings.arbiters[a] = 80 + a;
 		it.arbiters[a] = (struct clusterd_arbiter){ .conf = &disk, .identity = 80 + a };
 	}
-	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
+	assert_non_null(strstr(why_closed(), "not known yet to be that of the cluster"));
 	it.arbiters[2].health = ARBITER_GOOD;
 	assert_non_null(strstr(why_closed(), "shows no lockd"));
 	view.settings.arbiters[0] = 78;
-	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
+	assert_non_null(strstr(why_closed(), "not known yet to be that of the cluster"));
 	view.lost |= node_bit(1);
 	assert_non_null(strstr(why_closed(), "former boot"));
 }
