@@ -49,7 +49,7 @@ static struct {
 	enum wish wish;
 	enum mark mark;
 	int is_ending, is_doomed, is_unreserved, is_refusal_told;
-	int is_ejected;
+	int is_ejected, is_recalled;
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
 	int is_written; /* `lockd --free` has succeeded since the wish */
 	struct err why;
@@ -277,7 +277,8 @@ static void progress_take(const json_t *line)
 	    hold.wish == WISH_REVOKE)
 		return;
 	hold.is_ending = hold.wish == WISH_HOLD && member_is(line, "why", "view");
-	if (hold.is_ending)
+	hold.is_recalled = hold.wish == WISH_HOLD && member_is(line, "why", "stop");
+	if (hold.is_ending || hold.is_recalled)
 		keeper_say("%s", hold.why.text);
 	else
 		end_as(HOLD_LOST);
@@ -628,6 +629,11 @@ enum hold_state hold_look(struct err *why)
 int hold_is_ending(void)
 {
 	return hold.is_ending;
+}
+
+int hold_is_recalled(void)
+{
+	return hold.is_recalled;
 }
 
 int hold_is_unreserved(void)

@@ -144,6 +144,18 @@ static uint32_t drain_ms(const struct keeper_core *core, unsigned item)
 	return ms == UINT32_MAX ? UNLIMITED_MS : ms;
 }
 
+/* That is its only stop, so it gets what is left of the halt. S5: but not if it could write beside the next holder. */
+static mono_t script_kill_deadline(const struct keeper_core *core, unsigned item)
+{
+	const mono_t least = keep_after(core, KEEP_KILL_MS);
+	const mono_t most = mono_min(keep_after(core, drain_ms(core, item)),
+				     mono_min(core->run.halt_until, core->revoke_at));
+
+	if (core->lock == LOCK_LOST && (!core->is_guarded || core->run.is_unreserved))
+		return least;
+	return mono_before(least, most) ? most : least;
+}
+
 /* Scripts, LVM and fsck have only the limits of the whole package. */
 static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call)
 {
@@ -155,6 +167,8 @@ static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum 
 		return keep_after(core, drain_ms(core, item));
 	if (call == CALL_CLEAR || (call == CALL_KILL && kind == RESOURCE_SERVICE))
 		return keep_after(core, KEEP_KILL_MS);
+	if (kind_is_script(kind) && call == CALL_KILL)
+		return script_kill_deadline(core, item);
 	if (kind_is_script(kind))
 		return call == CALL_START || call == CALL_STOP ? MONO_NEVER
 							       : keep_after(core, KEEP_KILL_MS);
@@ -474,6 +488,14 @@ static void lock_lost(struct keeper_core *core, const char *text)
 		keep_halt_begin(core);
 }
 
+/* packaged may be away. But only packaged can stop the dependants first. */
+static void lock_recalled(struct keeper_core *core, const char *text)
+{
+	keep_fail(core, 0, FAILURE_SERVICE, text);
+	if (core->run.phase == COPY_FAILING && !core->order.is_base)
+		keep_halt_begin(core);
+}
+
 static void lock_refused(struct keeper_core *core, const char *text)
 {
 	if (core->asked == ACT_LOCK) {
@@ -537,6 +559,8 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 		if (event->is_ending &&
 		    (core->run.phase == COPY_STARTING || core->run.phase == COPY_RUNNING))
 			keep_halt_begin(core);
+		if (event->is_recalled)
+			lock_recalled(core, event->text);
 		if (event->lock == LOCK_LOST && core->asked != ACT_RELEASE)
 			lock_lost(core, event->text);
 		break;

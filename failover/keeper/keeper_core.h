@@ -155,6 +155,7 @@ struct keep_event {
 	int64_t unseen_ms; /* the call had ended so long ago */
 	enum keep_lock lock;
 	int is_ending;	   /* the lock, with the lease */
+	int is_recalled;   /* the lock, by a lockd that stops */
 	int is_doomed;	   /* lockd kills what runs in the control group, also what starts there */
 	int is_ejected;	   /* by its own revocation */
 	int is_unreserved; /* one of its disks cannot reserve */

@@ -128,6 +128,7 @@ static struct keep_event lock_event(void)
 	return (struct keep_event){ .kind = KEEP_LOCK,
 				    .lock = lock,
 				    .is_ending = hold_is_ending(),
+				    .is_recalled = hold_is_recalled(),
 				    .is_doomed = hold_is_doomed(),
 				    .is_unreserved = hold_is_unreserved(),
 				    .is_ejected = hold_is_ejected(),

@@ -89,6 +89,9 @@ enum hold_state hold_look(struct err *why);
 /* Has lockd seen the lease end? Then it ends the package, even if a renewal follows. */
 int hold_is_ending(void);
 
+/* Does lockd stop? The lock is still good, and lockd waits for it. */
+int hold_is_recalled(void);
+
 /* Has lockd begun to kill the package's control group, as far as hold_look() has seen? */
 int hold_is_doomed(void);
 

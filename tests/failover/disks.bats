@@ -690,6 +690,22 @@ mount_pin() {
 	[ "$(grep -c 'true: start$' db.log)" = 1 ]
 }
 
+@test "a stop of lockd lets a package and its dependant save their data" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	# Its save outlasts the five seconds that a command has.
+	db_add 'service_name slow' "service_cmd \"trap 'sleep 6; echo db >>/run/db/saved; exit' TERM; sleep 900 & wait\""
+	runs_on a
+	on a holdfast package add web --set dependency_name=d --set 'dependency_condition=db = up' -- \
+		sh -c 'trap "echo web >>/run/db/saved; exit" TERM; sleep 900 & wait'
+	nodes restart a lockd
+	logged a 'lock db: taken over from a former lockd'
+	eventually holds_lock a
+	nodes signal TERM a lockd
+	logged a 'lockd: left'
+	runs_on b
+	[ "$(on b cat /run/db/saved | xargs)" = 'web db' ]
+}
+
 @test "lockd can stop while packaged is away" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	db_add

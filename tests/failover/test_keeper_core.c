@@ -395,6 +395,17 @@ static void a_lost_lock_kills_at_once(void **state)
 	assert_int_equal(core.run.failure, FAILURE_SERVICE);
 }
 
+static void a_script_keeps_its_time_after_a_lost_lock_only_if_its_disks_are_guarded(void **state)
+{
+	(void)state;
+	for (int is_guarded = 0; is_guarded < 2; is_guarded++) {
+		running("halt_script_timeout 120\nexternal_script /x\n", is_guarded);
+		THEN(LOCK(LOCK_LOST), "kill-all kill1 [halting]");
+		THEN(after(is_guarded ? 119000 : 9000), "");
+		THEN(after(1000), "cancel1");
+	}
+}
+
 static const char *ladder(const char *lines, int is_guarded)
 {
 	running(lines, is_guarded);
@@ -967,6 +978,8 @@ int main(void)
 		cmocka_unit_test(waiting_for_proof_is_not_timed),
 		cmocka_unit_test(restarts_count_in_a_window),
 		cmocka_unit_test(a_lost_lock_kills_at_once),
+		cmocka_unit_test(
+			a_script_keeps_its_time_after_a_lost_lock_only_if_its_disks_are_guarded),
 		cmocka_unit_test(the_ladder_of_a_stop),
 		cmocka_unit_test(a_diskless_package_hurries),
 		cmocka_unit_test(an_agent_that_has_never_worked_blocks_only_by_its_processes),
