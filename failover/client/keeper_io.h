@@ -31,6 +31,7 @@ struct keeper_order {
 	int is_diskless;   /* its guarded disks are away, and its halt has had its time */
 	int is_baseless; /* it fails or halts, and a package that it needs has stopped first, or is in maintenance */
 	int is_base;	   /* another package needs it on the same node */
+	int is_needed;	   /* by a package that has a copy on any node */
 	unsigned cycle;	   /* of the report: the last one for which its dependants have stopped */
 	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
 	uint32_t lock_sum; /* of a start by hand: package_lock_sum() at that time */

@@ -474,6 +474,22 @@ static int is_base(unsigned base)
 	return 0;
 }
 
+static int is_needed(const char *base)
+{
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		for (unsigned d = 0; d < packaged.world.packages[p]->dependencies_count; d++) {
+			const struct package_dependency *it =
+				&packaged.world.packages[p]->dependencies[d];
+
+			if (it->condition == NEEDS_DOWN || strcmp(it->package, base) != 0)
+				continue;
+			FOR_EACH_NAMED_NODE (n)
+				if (copy_state_of(p, n))
+					return 1;
+		}
+	return 0;
+}
+
 /* Proofs only grow: one for a former copy stays true when another view asks for it again. */
 static void orders_update(void)
 {
@@ -489,7 +505,9 @@ static void orders_update(void)
 		order.proven |= plan_proven(&packaged.world, p);
 		order.is_maintained = is_maintained_here(p);
 		order.is_base = is_base(p);
+		order.is_needed = is_needed(local->name);
 		if (order.proven != local->order.proven || order.is_base != local->order.is_base ||
+		    order.is_needed != local->order.is_needed ||
 		    order.is_maintained != local->order.is_maintained)
 			machine_order(local, &order, &err);
 	}

@@ -492,7 +492,7 @@ static void lock_lost(struct keeper_core *core, const char *text)
 static void lock_recalled(struct keeper_core *core, const char *text)
 {
 	keep_fail(core, 0, FAILURE_SERVICE, text);
-	if (core->run.phase == COPY_FAILING && !core->order.is_base)
+	if (core->run.phase == COPY_FAILING && !core->order.is_needed)
 		keep_halt_begin(core);
 }
 

@@ -127,7 +127,7 @@ struct keep_order {
 	const char *reset_service;
 	int is_diskless, is_baseless;
 	unsigned detaches;
-	int is_base;
+	int is_base, is_needed;
 	unsigned cycle;
 };
 

@@ -346,12 +346,12 @@ static void bell_answer(void)
 		keeper->order = fresh;
 	else
 		read_at = mono_add_ms(clock_now(), AGAIN_MS);
-	step((struct keep_event){ .kind = KEEP_ORDER,
-				  .order = { order->wanted, order->proven, order->resets,
-					     order->stop_by, order->is_maintained,
-					     order->is_by_hand, order->reset_service,
-					     order->is_diskless, order->is_baseless,
-					     order->detaches, order->is_base, order->cycle } });
+	step((struct keep_event){
+		.kind = KEEP_ORDER,
+		.order = { order->wanted, order->proven, order->resets, order->stop_by,
+			   order->is_maintained, order->is_by_hand, order->reset_service,
+			   order->is_diskless, order->is_baseless, order->detaches, order->is_base,
+			   order->is_needed, order->cycle } });
 	for (unsigned i = 1; i <= core->count; i++)
 		if (keeper->package->resources[i - 1].kind == RESOURCE_SERVICE &&
 		    keeper_record_read(name, keeper_numbered("wish", i), keeper_wish_fields,

@@ -692,18 +692,30 @@ mount_pin() {
 
 @test "a stop of lockd lets a package and its dependant save their data" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	# Its save outlasts the five seconds that a command has.
-	db_add 'service_name slow' "service_cmd \"trap 'sleep 6; echo db >>/run/db/saved; exit' TERM; sleep 900 & wait\""
+	db_add 'service_name saver' "service_cmd \"trap 'echo db >>$PWD/saved; exit' TERM; sleep 900 & wait\""
 	runs_on a
-	on a holdfast package add web --set dependency_name=d --set 'dependency_condition=db = up' -- \
-		sh -c 'trap "echo web >>/run/db/saved; exit" TERM; sleep 900 & wait'
+	# Its save outlasts the five seconds that a command has.
+	on a holdfast package add web --node b --set dependency_name=d --set 'dependency_condition=db = up' \
+		--set dependency_location=any_node -- sh -c "trap 'sleep 6; echo web >>$PWD/saved; exit' TERM; sleep 900 & wait"
 	nodes restart a lockd
 	logged a 'lock db: taken over from a former lockd'
 	eventually holds_lock a
 	nodes signal TERM a lockd
 	logged a 'lockd: left'
 	runs_on b
-	[ "$(on b cat /run/db/saved | xargs)" = 'web db' ]
+	[ "$(xargs <saved)" = 'web db' ]
+}
+
+@test "S4: a lockd that waits for a package in its stop still kills it when the lease ends" {
+	truncate -s 1M plain
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s' --set 'STOP_TIMEOUT 20s' --set "GUARDED_DISK db $PWD/plain"
+	on a holdfast package add db --node b --node a --set "script_log_file=$PWD/db.log" -- sleep 900
+	on b sh -c 'kill -STOP $(pidof holdfast-keeper packaged)'
+	nodes signal TERM b lockd
+	logged b 'asked to end .stop'
+	nodes cut a b
+	logged b 'asked to end .th'
+	logged b 'lock db: its command is being killed'
 }
 
 @test "lockd can stop while packaged is away" {

@@ -398,10 +398,15 @@ static void a_lost_lock_kills_at_once(void **state)
 static void a_script_keeps_its_time_after_a_lost_lock_only_if_its_disks_are_guarded(void **state)
 {
 	(void)state;
-	for (int is_guarded = 0; is_guarded < 2; is_guarded++) {
-		running("halt_script_timeout 120\nexternal_script /x\n", is_guarded);
+	for (int row = 0; row < 4; row++) {
+		static const int ms[] = { 9000, 9000, 29000, 119000 };
+
+		running("halt_script_timeout 120\nexternal_script /x\n", row != 0);
+		core.run.is_unreserved = row == 1;
+		if (row == 2)
+			core.revoke_at = mono_add_ms(now, 30000);
 		THEN(LOCK(LOCK_LOST), "kill-all kill1 [halting]");
-		THEN(after(is_guarded ? 119000 : 9000), "");
+		THEN(after(ms[row]), "");
 		THEN(after(1000), "cancel1");
 	}
 }
