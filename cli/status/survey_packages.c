@@ -155,8 +155,6 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 						  member_text(package, "name"));
 		const char *stray = member_text(json_object_get(here, "strays"),
 						member_text(package, "name"));
-		const char *agent = member_text(json_object_get(here, "outlasted"),
-						member_text(package, "name"));
 		const json_int_t restarts = member_number(json_object_get(here, "restarts"),
 							  member_text(package, "name"));
 		const char *doing = json_string_value(json_object_get(
@@ -177,11 +175,6 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 				    "it had a restart on %s within the last hour (%lld since its "
 				    "start)",
 				    node, restarts);
-		if (agent[0])
-			survey_find(survey, SURVEY_DEGRADED, "it may act on two nodes",
-				    "undo its start there; see agent_after_crash in "
-				    "holdfast-package.conf(5)",
-				    "its agent %s has outlasted a crash of %s", agent, node);
 		if (stray[0])
 			survey_find(survey, SURVEY_DEGRADED, "two nodes may write its data",
 				    "end that now, and keep it from coming back at the boot",
@@ -209,12 +202,35 @@ static void absence_tell(struct survey *survey, const char *node, const char *wh
 		    "on NAMES: systemctl start packaged", "packaged does not answer");
 }
 
+/* Their packages may have been changed or removed since. */
+static void outlasted_look(struct survey *survey, const char *node, const json_t *here)
+{
+	char next[TEXT_BYTES];
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(here, "outlasted"), i, it) {
+		const int runs = member_is_true(it, "runs");
+
+		snprintf(next, sizeof next,
+			 "undo its start there; if nothing is left, remove "
+			 "/var/lib/holdfast/packages/%s",
+			 member_text(it, "record"));
+		survey_part(survey, "agent", member_text(it, "agent"), runs ? "stray" : "unknown",
+			    "of package %s, on %s", member_text(it, "package"), node);
+		survey_find(survey, runs ? SURVEY_DEGRADED : SURVEY_ADVICE,
+			    "it may act on two nodes", next, "it %s outlasted a crash of %s",
+			    runs ? "has" : "may have", node);
+	}
+}
+
 static void daemons_look(struct survey *survey, json_t *heres)
 {
 	const char *node;
 	json_t *here;
 
 	json_object_foreach (heres, node, here) {
+		outlasted_look(survey, node, here);
 		if (member_text(here, "full")[0]) {
 			survey_part(survey, "packaged", node, "full", "%s",
 				    member_text(here, "full"));

@@ -85,11 +85,18 @@ int keeper_read(const char *name, struct keeper_report *report, json_t **resourc
 /* The text with which it was started; free() it. NULL: none. */
 char *keeper_text(const char *name);
 
-/* The ending of a record in the state folder: agents of that package have started, and not stopped. */
+/* The ending of a record in the state folder: an agent has started, and not stopped. Its name has the boot id. */
 #define KEEPER_STARTED "started"
+enum { KEEPER_RECORD_BYTES = 80 };
 
-/* The exit status of holdfast-keeper --after-crash. The later outweighs the earlier; any other is as unknown. */
-enum crash_finding { CRASH_CLEAR, CRASH_STOPPED = 10, CRASH_UNKNOWN, CRASH_RUNS };
+/* The exit status of holdfast-keeper --after-crash. Any other counts as unknown. */
+enum crash_finding {
+	CRASH_CLEAR,
+	CRASH_STOPPED = 10,
+	CRASH_RESTARTED, /* a package of this boot has it */
+	CRASH_UNKNOWN,
+	CRASH_RUNS,
+};
 
 /* An empty folder beside those of the keepers: the state folder lacks some leftovers or detached copies. Then any package may
  * have left something on any node. */

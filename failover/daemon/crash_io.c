@@ -2,7 +2,7 @@
  *
  * crash_io.c - has the keeper look for what agents of an earlier boot have left; see keeper/crash_io.c.
  *
- * Caller: the loop. That needs neither the log nor quorum. A package is asked again, ever more rarely, until it is clear.
+ * Caller: the loop. That needs neither the log nor quorum. An agent is asked again, ever more rarely, until it is clear.
  */
 #include <sys/param.h>
 
@@ -11,15 +11,21 @@
 #include "failover/daemon/packaged.h"
 #include "host/program.h"
 
-enum { AT_ONCE = 8, PAUSE_LEAST_MS = 1000, PAUSE_MOST_MS = 60000, CLEAR_MS = 3600000 };
-
-struct crash {
-	char package[PACKAGE_NAME_BYTES];
-	char agent[CLUSTER_WORD_BYTES]; /* one that still runs */
-	mono_t ask_at;			/* MONO_NEVER: it is clear, or being asked */
+enum {
+	AT_ONCE = 8,
+	PAUSE_LEAST_MS = 1000,
+	PAUSE_MOST_MS = 60000,
+	CLEAR_MS = 3600000,
+	UNKNOWN_MS = 60000, /* its daemon may start later in the boot */
 };
 
-static struct crash *crashes;
+static struct crash {
+	char record[KEEPER_RECORD_BYTES];
+	char package[PACKAGE_NAME_BYTES],
+		agent[CLUSTER_WORD_BYTES]; /* "": the record has not been read */
+	enum crash_finding told;
+	mono_t asked_at, ask_at; /* the latter MONO_NEVER: it is clear, or being asked */
+} * crashes;
 static size_t count, asked;
 static mono_t began;
 
@@ -30,38 +36,53 @@ static void ask_later(struct crash *it)
 	it->ask_at = mono_add_ms(clock_now(), MIN(PAUSE_LEAST_MS + ms, PAUSE_MOST_MS));
 }
 
+static void tell(const struct crash *it, enum daemon_weight weight, const char *what)
+{
+	packaged_tell(weight, json_pack("{s:s}", "package", it->package),
+		      "agent %s of package %s %s after a crash of %s",
+		      it->agent[0] ? it->agent : it->record,
+		      it->package[0] ? it->package : "(unknown)", what, node_name(packaged.self));
+}
+
 static void answered(void *context, const struct child_result *result)
 {
+	const char *second = strchr(result->out, '\n');
 	const int finding = result->exit_status;
 	struct crash *it = context;
-	char agent[sizeof it->agent];
+	const enum crash_finding before = it->told;
 
 	asked--;
-	text_clean(agent, sizeof agent, result->out, strcspn(result->out, "\n"));
-	if (finding == CRASH_STOPPED || (finding == CRASH_RUNS && !it->agent[0]))
-		packaged_tell(finding == CRASH_RUNS ? DAEMON_FAULT : DAEMON_WARN,
-			      json_pack("{s:s}", "package", it->package),
-			      "agent %s of package %s has outlasted a crash of %s, and %s", agent,
-			      it->package, node_name(packaged.self),
-			      finding == CRASH_RUNS ? "still runs there" : "is stopped now");
-	if (finding == CRASH_RUNS)
-		memcpy(it->agent, agent, sizeof agent);
-	if (finding == CRASH_CLEAR || finding == CRASH_STOPPED)
-		it->agent[0] = '\0';
-	else
+	if (second) {
+		text_clean(it->package, sizeof it->package, result->out,
+			   (size_t)(second - result->out));
+		text_clean(it->agent, sizeof it->agent, second + 1, strcspn(second + 1, "\n"));
+	}
+	if (finding == CRASH_CLEAR || finding == CRASH_STOPPED || finding == CRASH_RESTARTED ||
+	    finding == CRASH_RUNS)
+		it->told = finding;
+	else if (before != CRASH_RUNS && mono_diff_ms(began, clock_now()) > UNKNOWN_MS)
+		it->told = CRASH_UNKNOWN;
+	if (it->told == CRASH_STOPPED)
+		tell(it, DAEMON_WARN, "has been stopped");
+	else if (it->told != before && it->told == CRASH_RUNS)
+		tell(it, DAEMON_FAULT, "still runs");
+	else if (it->told != before && it->told == CRASH_UNKNOWN)
+		tell(it, DAEMON_WARN, "does not tell whether it runs");
+	if (finding != CRASH_CLEAR && finding != CRASH_STOPPED)
 		ask_later(it);
 }
 
 static int ask(struct crash *it)
 {
-	char program[PATH_MAX];
+	char program[PATH_MAX], path[PATH_MAX];
 	const struct child_spec spec = { .path = program,
-					 .args = (const char *const[]){ "--after-crash",
-									it->package, NULL },
+					 .args = (const char *const[]){ "--after-crash", path,
+									NULL },
 					 .output_max = 1024,
 					 .deadline = mono_add_ms(clock_now(), CLEAR_MS) };
 	struct err ignored;
 
+	cluster_file_package_path(path, it->record, KEEPER_STARTED);
 	return !program_find("holdfast-keeper", program, &ignored) &&
 	       child_start(&packaged.children, &spec, answered, it, &ignored);
 }
@@ -69,26 +90,38 @@ static int ask(struct crash *it)
 void crashes_begin(void)
 {
 	struct err err;
-	json_t *names = keepers_files(KEEPER_STARTED, &err);
+	json_t *names = keepers_files(KEEPER_STARTED, &err), *name;
+	size_t i;
 
 	/* A packaged that does not start would cost the node. */
 	if (!names)
 		daemon_log(DAEMON_FAULT, "agents of an earlier boot are not looked for: %s",
 			   err.text);
 	began = clock_now();
-	count = json_array_size(names);
-	crashes = allocated(calloc(count + 1, sizeof *crashes));
-	for (size_t i = 0; i < count; i++)
-		snprintf(crashes[i].package, sizeof crashes[i].package, "%s",
-			 json_string_value(json_array_get(names, i)));
+	crashes = allocated(calloc(json_array_size(names) + 1, sizeof *crashes));
+	json_array_foreach (names, i, name) {
+		if (!strstr(json_string_value(name), packaged.boot))
+			snprintf(crashes[count++].record, KEEPER_RECORD_BYTES, "%s",
+				 json_string_value(name));
+	}
 	json_decref(names);
+}
+
+/* A start or a stop of its package may change the answer. */
+static int is_to_ask(const struct crash *it)
+{
+	if (mono_is_never(it->ask_at))
+		return 0;
+	return is_due(it->ask_at) ||
+	       (it->package[0] &&
+		mono_before(it->asked_at, machine_local(it->package)->changed_at));
 }
 
 void crashes_settle(void)
 {
 	for (struct crash *it = crashes; it < crashes + count && asked < AT_ONCE; it++)
-		while (!mono_is_never(it->ask_at) && machine_has_halted(it->package) &&
-		       is_due(it->ask_at)) {
+		while (is_to_ask(it)) {
+			it->asked_at = clock_now();
 			it->ask_at = MONO_NEVER;
 			if (ask(it))
 				asked++;
@@ -99,11 +132,14 @@ void crashes_settle(void)
 
 json_t *crashes_list(size_t most)
 {
-	json_t *agents = json_object();
+	json_t *list = json_array();
 
 	for (const struct crash *it = crashes; it < crashes + count; it++)
-		if (it->agent[0] && machine_has_halted(it->package) &&
-		    json_object_size(agents) < most)
-			json_object_set_new(agents, it->package, json_string(it->agent));
-	return agents;
+		if (it->told >= CRASH_UNKNOWN && json_array_size(list) < most)
+			json_array_append_new(list,
+					      json_pack("{s:s, s:s, s:s+, s:b}", "package",
+							it->package, "agent", it->agent, "record",
+							it->record, "." KEEPER_STARTED, "runs",
+							it->told == CRASH_RUNS));
+	return list;
 }

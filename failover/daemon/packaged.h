@@ -210,8 +210,7 @@ void detach_undo_run(struct rpc_call *call);
 
 void crashes_begin(void);
 void crashes_settle(void);
-json_t *crashes_list(
-	size_t most); /* by name of a package, an agent of an earlier boot that still runs */
+json_t *crashes_list(size_t most); /* `outlasted` of packages-here */
 
 /* ---- hang_io.c ---- */
 

@@ -206,7 +206,11 @@ static int agent_look(struct agent *agent, uint32_t every_ms, struct err *err)
 	if (status == OCF_NOT_RUNNING && agent->is_unsure && *agent->said)
 		answer_quote(agent, err);
 	else if (status == OCF_NOT_RUNNING)
-		err_set(err, RC_STATE, SEE_LOG, "it does not run");
+		err_set(err, RC_STATE,
+			agent->may_be_broken
+				? "see its log, and whether its script knows \"status\""
+				: SEE_LOG,
+			"it does not run");
 	else if (status == OCF_SUCCESS || status == OCF_PROMOTED)
 		err_set(err, RC_STATE, SEE_LOG, "it runs, and is %spromoted", status ? "" : "not ");
 	return status;
@@ -424,8 +428,6 @@ int agent_is_stop_trusted(const struct resource *resource)
 enum agent_sight agent_after_crash(const struct keeper *keeper, const struct resource *resource,
 				   int stops)
 {
-	/* Until xinetd runs, its probe says "not running" and its stop does nothing. Its monitor fails then. */
-	const uint32_t every_ms = package_agent_setting(resource, "Xinetd", "service") ? 1000 : 0;
 	struct agent agent;
 	struct err ignored;
 
@@ -435,7 +437,7 @@ enum agent_sight agent_after_crash(const struct keeper *keeper, const struct res
 	if (stops && agent_run(&agent, "stop", resource->halt_ms, 0, &ignored) == 0 &&
 	    agent_is_stop_trusted(resource))
 		return AGENT_ABSENT;
-	return sight_of(agent_look(&agent, every_ms, &ignored));
+	return sight_of(agent_look(&agent, 0, &ignored));
 }
 
 /* A probe costs as much as a start, and a takeover waits for it. An address has no process, and a free device no mount. */
@@ -695,6 +697,8 @@ static int agent_stop_killed(const struct keeper *keeper, const struct resource 
 static int remains_end(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
+	if (crash_stop_finish(resource, err))
+		return STOP_UNCONFIRMED;
 	return agent_address_end(resource, err) ?: file_system_agent_end(keeper, resource, err) ?: unit_stray_stop(resource_use(resource).unit, err);
 }
 

@@ -73,7 +73,7 @@ static enum keep_outcome package_clear(const struct keeper *keeper, const struct
 		err_set(err, RC_STATE, SEE_LOG, "what ran before its start has not stopped");
 		return OUTCOME_NOT_UNDONE;
 	}
-	crash_record_drop(core);
+	crash_records_drop(core);
 	return added_remove(keeper->package->name, err) ? OUTCOME_FAILED : OUTCOME_DONE;
 }
 

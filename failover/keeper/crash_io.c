@@ -3,30 +3,35 @@
  * crash_io.c - what an agent has done may outlast a crash of its machine, as a link in /etc/cron.d does (S5).
  * Callers: agent_io.c, call_io.c and keeper.c. daemon/crash_io.c asks for step 3.
  *
- *  1. Before such an agent starts, the package's text and this boot are recorded in the state folder.
- *  2. A halt that has stopped all of them removes that record.
- *  3. So the record of an earlier boot stands for a stop that was never made. Its agents are asked, and some are stopped.
- *
- * Steps 1 and 3 lock the record, so that no such stop hits a new start.
+ *  1. Before such an agent starts, it gets a record in the state folder: OBJECT.SETTINGS.BOOT.started.
+ *     The first two are checksums: of what it acts on, and of its parameters. The content is its number and the package's text.
+ *  2. A halt that has stopped it removes that record.
+ *  3. So the record of an earlier boot stands for a stop that was never made. The agent is asked, and perhaps stopped.
+ *     That record stays until the agent is seen to have ended.
+ *  4. No such stop hits a new start. Step 3 locks its record, and yields to one of this boot for the same object.
+ *     Step 1 writes first, and then waits for those locks.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <linux/gfs2_ondisk.h>
 #include <linux/magic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/vfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/crc32c.h"
 #include "failover/keeper/keeper.h"
 #include "failover/package_names_wire.h"
 #include "host/cluster_file.h"
 #include "host/file.h"
 #include "host/machine.h"
 
-enum { HEAD_BYTES = MACHINE_BOOT_TEXT_BYTES + 16 };
+enum { HEAD_BYTES = 16 };
+
+#define FOLDER_OF(path) strndupa(path, (size_t)(basename(path) - (path)))
 
 /* A link there is also that of the next owner. */
 static int is_on_shared_mount(const char *link)
@@ -36,7 +41,7 @@ static int is_on_shared_mount(const char *link)
 					  OCFS2_SUPER_MAGIC };
 	struct statfs mount;
 
-	if (statfs(strndupa(link, (size_t)(basename(link) - link)), &mount))
+	if (statfs(FOLDER_OF(link), &mount))
 		return 0;
 	for (size_t i = 0; i < sizeof types / sizeof *types; i++)
 		if ((uint32_t)mount.f_type == types[i])
@@ -44,12 +49,17 @@ static int is_on_shared_mount(const char *link)
 	return 0;
 }
 
+/* What an agent acts on that is known to act only on this machine; NULL: it is another. */
+static const char *known_object(const struct resource *agent)
+{
+	return package_agent_setting(agent, "symlink", "link")
+		       ?: package_agent_setting(agent, "Xinetd", "service");
+}
+
 /* The stop of any other agent might hit the next owner. */
 static int is_to_stop(const struct resource *agent)
 {
-	return agent->agent.after_crash == AFTER_CRASH_STOP ||
-	       package_agent_setting(agent, "symlink", "link") ||
-	       package_agent_setting(agent, "Xinetd", "service");
+	return agent->agent.after_crash == AFTER_CRASH_STOP || known_object(agent);
 }
 
 /* Addresses, mounts and volumes end with the kernel. */
@@ -64,142 +74,186 @@ static int is_to_ask(const struct package *package, const struct resource *it)
 		!agent_is_stop_trusted(it) && !use.address && !use.source && !use.group);
 }
 
-/* The first line of a record of this boot. */
-static int head_make(char head[HEAD_BYTES], struct err *err)
-{
-	char boot[MACHINE_BOOT_TEXT_BYTES];
+/* ---- stops that last ---- */
 
-	if (machine_boot_text(boot, err))
-		return err->rc;
-	snprintf(head, HEAD_BYTES, "# boot %s\n", boot);
+/* Without a running xinetd its agent stops nothing, and says "not running". The service would come back with xinetd. */
+static int xinetd_disable(const char *service, struct err *err)
+{
+	static const char script[] = "file=/etc/xinetd.d/$0 line='^(\\s*disable\\s*=\\s*)no'\n"
+				     "[ -e \"$file\" ] || exit 0\n"
+				     "grep -qE \"$line\" \"$file\" || exit $(($? - 1))\n"
+				     "sed -i -E \"s/$line/\\1yes/\" \"$file\" || exit\n"
+				     "pkill -HUP -x -U root xinetd || true\n";
+	const struct launch launch = { .name = "disabling the service of xinetd",
+				       .argv = (const char *const[]){ "/bin/sh", "-c", script,
+								      service, NULL },
+				       .is_quoted = 1 };
+
+	return launch_run(&launch, err);
+}
+
+/* Else a power cut could undo the stop, and not the removal of its record. */
+static void path_flush(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	fsync(fd);
+	close(fd);
+}
+
+int crash_stop_finish(const struct resource *agent, struct err *err)
+{
+	const char *link = package_agent_setting(agent, "symlink", "link");
+	const char *service = package_agent_setting(agent, "Xinetd", "service");
+
+	if (service && xinetd_disable(service, err))
+		return STOP_UNCONFIRMED;
+	if (link || service)
+		path_flush(link ? FOLDER_OF(link) : "/etc/xinetd.d");
 	return 0;
 }
 
-/* 1 or 0; -1: there is no record, or that cannot be told. */
-static int is_of_this_boot(const char *path)
-{
-	char head[HEAD_BYTES], found[HEAD_BYTES];
-	struct err ignored;
+/* ---- records ---- */
 
-	if (head_make(head, &ignored) || file_read(path, found, sizeof found) < 0)
-		return -1;
-	return strncmp(found, head, strlen(head)) == 0;
+static uint32_t sum_add(uint32_t sum, const char *text)
+{
+	const uint32_t both[] = { sum, crc32c(text, strlen(text)) };
+
+	return crc32c(both, sizeof both);
 }
 
-static int record_lock(const char *path)
+/* A boot of "*" makes it a pattern, and so does `has_any_settings`. */
+static const char *record_path(char path[PATH_MAX], const struct package *package,
+			       const struct resource *agent, int has_any_settings, const char *boot)
+{
+	const uint32_t object = known_object(agent)
+					? sum_add(0, known_object(agent))
+					: sum_add(sum_add(sum_add(0, package->name), agent->name),
+						  agent->agent.type);
+	char name[KEEPER_RECORD_BYTES], settings[16] = "*";
+	uint32_t sum = 0;
+
+	for (unsigned i = 0; i < agent->settings_count; i++)
+		sum = sum_add(sum_add(sum, agent->settings[i].name),
+			      agent->settings[i].value ?: "");
+	if (!has_any_settings)
+		snprintf(settings, sizeof settings, "%08x", sum);
+	snprintf(name, sizeof name, "%08x.%s.%s", object, settings, boot);
+	return cluster_file_package_path(path, name, KEEPER_STARTED);
+}
+
+/* `act` may be NULL. Returns whether there may be any. */
+static int records_each(const char *pattern, int (*act)(const char *path))
+{
+	glob_t all = { 0 };
+	const int rc = glob(pattern, GLOB_ERR, NULL, &all);
+
+	for (size_t i = 0; act && i < all.gl_pathc; i++)
+		act(all.gl_pathv[i]);
+	globfree(&all);
+	return rc != GLOB_NOMATCH;
+}
+
+static int lock_await(const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-	if (fd >= 0)
-		flock(fd, LOCK_EX);
-	return fd;
+	if (fd < 0)
+		return -1;
+	flock(fd, LOCK_EX);
+	return close(fd);
 }
 
 int crash_record(const struct keeper *keeper, const struct resource *agent, struct err *err)
 {
-	static char text[HEAD_BYTES + PACKAGE_TEXT_MAX], former[sizeof text];
-	char path[PATH_MAX], folder[PATH_MAX];
-	int lock, rc = 0;
+	static char text[HEAD_BYTES + PACKAGE_TEXT_MAX];
+	char path[PATH_MAX], folder[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
 
 	if (!is_to_ask(keeper->package, agent))
 		return 0;
-	if (head_make(text, err))
+	if (machine_boot_text(boot, err))
 		return err->rc;
-	package_write(keeper->package, 1, text + strlen(text));
-	lock = record_lock(cluster_file_package_path(path, keeper->package->name, KEEPER_STARTED));
-	if ((file_read(path, former, sizeof former) < 0 || strcmp(former, text) != 0) &&
+	package_write(keeper->package, 1,
+		      text + snprintf(text, HEAD_BYTES, "%u\n", item_of(keeper, agent)));
+	if (access(record_path(path, keeper->package, agent, 0, boot), F_OK) &&
 	    (folder_make(cluster_file_path(folder, "packages"), 0700) ||
-	     file_replace(path, text, strlen(text))))
-		rc = err_set(err, RC_INTERNAL, "make room there", "%.200s: %s", path,
-			     strerror(errno));
-	if (lock >= 0)
-		close(lock);
-	if (rc == 0 || is_to_stop(agent))
-		return rc;
-	keeper_say("%s; so %s is not asked after a crash", err->text, agent->name);
+	     file_replace(path, text, strlen(text)))) {
+		err_set(err, RC_INTERNAL, "make room there", "%.200s: %s", folder, strerror(errno));
+		if (is_to_stop(agent))
+			return err->rc;
+		keeper_say("%s; so %s is not asked after a crash", err->text, agent->name);
+	}
+	if (is_to_stop(agent))
+		records_each(record_path(path, keeper->package, agent, 1, "*"), lock_await);
 	return 0;
 }
 
-void crash_record_drop(const struct keeper_core *core)
+void crash_records_drop(const struct keeper_core *core)
 {
-	char path[PATH_MAX];
-	int has_record = 0, is_left = core->run.has_leftovers;
+	char path[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
+	struct err ignored;
 
-	for (unsigned i = 1; i <= core->count; i++)
-		if (is_to_ask(core->package, &core->package->resources[i - 1])) {
-			has_record = 1;
-			is_left |= core->items[i].is_touched;
-		}
-	if (has_record && !is_left &&
-	    is_of_this_boot(cluster_file_package_path(path, core->package->name, KEEPER_STARTED)) ==
-		    1)
-		unlink(path);
+	for (unsigned i = 1; i <= core->count && !core->run.has_leftovers; i++) {
+		const struct resource *it = &core->package->resources[i - 1];
+
+		if (!is_to_ask(core->package, it) || core->items[i].is_touched ||
+		    machine_boot_text(boot, &ignored))
+			continue;
+		/* Only an agent that has worked here has also ended what an earlier boot had begun. */
+		records_each(record_path(path, core->package, it, 0,
+					 core->items[i].has_started ? "*" : boot),
+			     unlink);
+	}
 }
 
-int crash_record_open(const char *name)
-{
-	char path[PATH_MAX], head[HEAD_BYTES];
-	int is_current;
+/* ---- after a crash ---- */
 
-	if (record_lock(cluster_file_package_path(path, name, KEEPER_STARTED)) < 0)
+int crash_record_open(const char *path)
+{
+	char head[HEAD_BYTES];
+
+	if (!freopen(path, "re", stdin))
 		return errno == ENOENT ? 0 : -1;
-	is_current = is_of_this_boot(path);
-	if (is_current)
-		return is_current > 0 ? 0 : -1;
-	return freopen(path, "r", stdin) && fgets(head, sizeof head, stdin) ? 1 : -1;
+	if (flock(fileno(stdin), LOCK_EX) || !fgets(head, sizeof head, stdin))
+		return -1;
+	return (int)strtol(head, NULL, 10) ?: -1;
 }
 
-/* Returns an exit status. */
-static int agent_clear(const struct keeper *keeper, const struct resource *agent)
+static enum crash_finding agent_clear(const struct keeper *keeper, const struct resource *agent)
 {
 	const char *link = package_agent_setting(agent, "symlink", "link");
+	char pattern[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
 	enum agent_sight sight, before;
 	struct err ignored;
 
+	if (machine_boot_text(boot, &ignored) || program_environment(keeper, &ignored))
+		return CRASH_UNKNOWN;
+	if (records_each(record_path(pattern, keeper->package, agent, 1, boot), NULL))
+		return CRASH_RESTARTED;
 	if (link && is_on_shared_mount(link))
 		return CRASH_CLEAR;
-	if (program_environment(keeper, &ignored))
-		return CRASH_UNKNOWN;
 	sight = before = agent_after_crash(keeper, agent, 0);
 	if (sight != AGENT_ABSENT && is_to_stop(agent))
 		sight = agent_after_crash(keeper, agent, 1);
-	if (sight == AGENT_ABSENT)
-		return before == AGENT_ABSENT ? CRASH_CLEAR : CRASH_STOPPED;
-	return before == AGENT_RUNS ? CRASH_RUNS : CRASH_UNKNOWN;
+	if (sight != AGENT_ABSENT)
+		return before == AGENT_RUNS ? CRASH_RUNS : CRASH_UNKNOWN;
+	if (crash_stop_finish(agent, &ignored))
+		return CRASH_UNKNOWN;
+	return before == AGENT_ABSENT ? CRASH_CLEAR : CRASH_STOPPED;
 }
 
-/* In a child, so that no agent gets the parameters of another. */
-static int agent_clear_apart(const struct keeper *keeper, const struct resource *agent)
-{
-	const pid_t pid = fork();
-	int status = SIGKILL;
-
-	if (pid == 0)
-		_exit(agent_clear(keeper, agent));
-	if (pid > 0)
-		waitpid(pid, &status, 0);
-	return WIFEXITED(status) ? WEXITSTATUS(status) : CRASH_UNKNOWN;
-}
-
-enum crash_finding crash_clear(const struct keeper *keeper)
+enum crash_finding crash_clear(const struct keeper *keeper, unsigned item, const char *path)
 {
 	const struct package *package = keeper->package;
-	int worst = CRASH_CLEAR;
-	const char *name = "";
-	char path[PATH_MAX];
+	enum crash_finding finding;
 
-	for (unsigned r = package->resources_count; r--;) {
-		const struct resource *it = &package->resources[r];
-		const int found = is_to_ask(package, it) ? agent_clear_apart(keeper, it)
-							 : CRASH_CLEAR;
-
-		if (found > worst) {
-			worst = found;
-			name = it->name;
-		}
-	}
-	puts(name);
-	if (worst <= CRASH_STOPPED)
-		unlink(cluster_file_package_path(path, package->name, KEEPER_STARTED));
-	return worst;
+	if (item > package->resources_count || package->resources[item - 1].kind != RESOURCE_AGENT)
+		return CRASH_UNKNOWN;
+	finding = agent_clear(keeper, &package->resources[item - 1]);
+	printf("%s\n%s\n", package->name, package->resources[item - 1].name);
+	if (finding == CRASH_CLEAR || finding == CRASH_STOPPED)
+		unlink(path);
+	return finding;
 }

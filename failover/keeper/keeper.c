@@ -7,7 +7,7 @@
  *	holdfast-keeper --probe		is anything of it in use here? Then a line on stdout says what, and one the cure.
  *					With exit status 1 they say what could not be seen.
  *	holdfast-keeper --script	has its control script a flaw here? Then the same two lines, and one for the effect.
- *	holdfast-keeper --after-crash NAME	have its agents of an earlier boot ended? Exit as enum crash_finding.
+ *	holdfast-keeper --after-crash PATH	has the agent of this record ended? Exit as enum crash_finding.
  *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-script.
  */
 #include "failover/keeper/keeper.h"
@@ -235,18 +235,23 @@ static int in_group(int (*work)(void))
 	return status;
 }
 
-static int clear(void)
+static struct {
+	const char *path;
+	int item;
+} record;
+
+static int record_clear(void)
 {
-	return (int)crash_clear(&keeper);
+	return (int)crash_clear(&keeper, (unsigned)record.item, record.path);
 }
 
-static int after_crash(const char *name)
+static int after_crash(const char *path)
 {
-	const int has_record = crash_record_open(name);
-
-	if (has_record <= 0)
-		return has_record ? CRASH_UNKNOWN : CRASH_CLEAR;
-	return in_group(clear);
+	record.path = path;
+	record.item = crash_record_open(path);
+	if (record.item <= 0)
+		return record.item ? CRASH_UNKNOWN : CRASH_CLEAR;
+	return in_group(record_clear);
 }
 
 static int trust(const char *path)

@@ -232,14 +232,15 @@ int routes_validate(const struct keeper *keeper, const struct resource *resource
 
 /* ---- crash_io.c ---- */
 
-resource_call crash_record;				/* before an agent starts */
-void crash_record_drop(const struct keeper_core *core); /* at the end of a halt */
+resource_call crash_record;					      /* before an agent starts */
+int crash_stop_finish(const struct resource *agent, struct err *err); /* after its stop */
+void crash_records_drop(const struct keeper_core *core);	      /* at the end of a halt */
 
-/* 1: stdin has the text that an earlier boot has recorded, locked until this process ends. 0: there is none. -1: unknown. */
-int crash_record_open(const char *name);
+/* Returns the item of a record, whose text is then on stdin, locked until this process ends. 0: there is none. Less: unknown. */
+int crash_record_open(const char *path);
 
-/* For that text. It prints the name of the agent of its finding. */
-enum crash_finding crash_clear(const struct keeper *keeper);
+/* For that text. It prints two lines: the names of package and agent. */
+enum crash_finding crash_clear(const struct keeper *keeper, unsigned item, const char *path);
 
 /* ---- probe_io.c ---- */
 

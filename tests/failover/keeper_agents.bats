@@ -220,6 +220,18 @@ teardown_file() { box_down; }
 	done
 }
 
+@test "S11: a service of xinetd is disabled though xinetd has ended first" {
+	inside sh -c 'mkdir -p /etc/xinetd.d; echo " disable = yes" >/etc/xinetd.d/hi'
+	cp /bin/sleep "$T/xinetd"
+	inside setsid -f nohup "$T/xinetd" 900 &>/dev/null 3>&-
+	eventually inside pgrep -x xinetd
+	OCF_ROOT=/usr/lib/ocf start 'agent_name x' 'agent_type ocf:heartbeat:Xinetd' 'agent_parameter service hi'
+	await 'running*'
+	inside pkill -xf "$T/xinetd 900"
+	halt
+	inside grep -x ' disable = yes' /etc/xinetd.d/hi
+}
+
 @test "S11: what the stop after the killing leaves is killed too" {
 	script late 'case $1 in start) touch on ;; monitor) [ -e on ] || exit 7 ;;' \
 		'stop) [ "$(grep -c stop trace)" -gt 2 ] && setsid -f sleep 1002 && rm on ;; esac'

@@ -155,7 +155,7 @@ void keeper_say(const char *fmt, ...)
 	(void)fmt;
 }
 
-void crash_record_drop(const struct keeper_core *of)
+void crash_records_drop(const struct keeper_core *of)
 {
 	(void)of;
 }
