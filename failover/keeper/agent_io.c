@@ -397,26 +397,23 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	return err->rc;
 }
 
-static enum agent_sight sight_of(int status)
-{
-	if (status == OCF_SUCCESS || status == OCF_PROMOTED)
-		return AGENT_RUNS;
-	if (status == OCF_NOT_RUNNING || status == RC_UNSUPPORTED || is_unfit(status))
-		return AGENT_ABSENT;
-	return status == RC_TIMEOUT ? AGENT_SILENT : AGENT_AILS;
-}
-
 enum agent_sight agent_probe(const struct keeper *keeper, const struct resource *resource,
 			     uint32_t limit_ms)
 {
 	struct agent agent;
 	struct err ignored;
+	int status;
 
 	if (settings_check(keeper, resource, &ignored))
 		return AGENT_AILS;
 	agent_prepare(&agent, keeper, resource);
 	agent.limit_ms = limit_ms;
-	return sight_of(agent_look(&agent, 0, &ignored));
+	status = agent_look(&agent, 0, &ignored);
+	if (status == OCF_SUCCESS || status == OCF_PROMOTED)
+		return AGENT_RUNS;
+	if (status == OCF_NOT_RUNNING || status == RC_UNSUPPORTED || is_unfit(status))
+		return AGENT_ABSENT;
+	return status == RC_TIMEOUT ? AGENT_SILENT : AGENT_AILS;
 }
 
 int agent_is_stop_trusted(const struct resource *resource)
@@ -430,6 +427,7 @@ enum agent_sight agent_after_crash(const struct keeper *keeper, const struct res
 {
 	struct agent agent;
 	struct err ignored;
+	int status;
 
 	agent_prepare(&agent, keeper, resource);
 	agent.limit_ms = resource->monitor_ms;
@@ -437,7 +435,11 @@ enum agent_sight agent_after_crash(const struct keeper *keeper, const struct res
 	if (stops && agent_run(&agent, "stop", resource->halt_ms, 0, &ignored) == 0 &&
 	    agent_is_stop_trusted(resource))
 		return AGENT_ABSENT;
-	return sight_of(agent_look(&agent, 0, &ignored));
+	status = agent_look(&agent, 0, &ignored);
+	if (status == OCF_SUCCESS || status == OCF_PROMOTED)
+		return AGENT_RUNS;
+	/* S1: it was started here, so "not installed" only says that its disk is missing. */
+	return status == OCF_NOT_RUNNING && !agent.is_unsure ? AGENT_ABSENT : AGENT_AILS;
 }
 
 /* A probe costs as much as a start, and a takeover waits for it. An address has no process, and a free device no mount. */

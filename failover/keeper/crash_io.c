@@ -4,12 +4,12 @@
  * Callers: agent_io.c, call_io.c and keeper.c. daemon/crash_io.c asks for step 3.
  *
  *  1. Before such an agent starts, it gets a record in the state folder: OBJECT.SETTINGS.BOOT.started.
- *     The first two are checksums: of what it acts on, and of its parameters. The content is its number and the package's text.
+ *     The first two are checksums: of what it acts on, and of its type and parameters. The content is its number and the package's text.
  *  2. A halt that has stopped it removes that record.
  *  3. So the record of an earlier boot stands for a stop that was never made. The agent is asked, and perhaps stopped.
  *     That record stays until the agent is seen to have ended.
- *  4. No such stop hits a new start. Step 3 locks its record, and yields to one of this boot for the same object.
- *     Step 1 writes first, and then waits for those locks.
+ *  4. No such stop hits a new start. Step 3 locks its record, and yields at any moment to one of this boot with the same
+ *     object or settings. Step 1 writes first, and then waits for those locks.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,16 +20,18 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/vfs.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/crc32c.h"
 #include "failover/keeper/keeper.h"
 #include "failover/package_names_wire.h"
+#include "host/clock.h"
 #include "host/cluster_file.h"
 #include "host/file.h"
 #include "host/machine.h"
 
-enum { HEAD_BYTES = 16 };
+enum { HEAD_BYTES = 16, LOOK_MS = 20 };
 
 #define FOLDER_OF(path) strndupa(path, (size_t)(basename(path) - (path)))
 
@@ -124,23 +126,26 @@ static uint32_t sum_add(uint32_t sum, const char *text)
 	return crc32c(both, sizeof both);
 }
 
-/* A boot of "*" makes it a pattern, and so does `has_any_settings`. */
-static const char *record_path(char path[PATH_MAX], const struct package *package,
-			       const struct resource *agent, int has_any_settings, const char *boot)
-{
-	const uint32_t object = known_object(agent)
-					? sum_add(0, known_object(agent))
-					: sum_add(sum_add(sum_add(0, package->name), agent->name),
-						  agent->agent.type);
-	char name[KEEPER_RECORD_BYTES], settings[16] = "*";
-	uint32_t sum = 0;
+enum { SAME_OBJECT = 1, SAME_SETTINGS = 2, SAME_BOTH = 3 };
 
+/* A pattern for glob(3), unless both parts and the boot are given. */
+static const char *record_path(char path[PATH_MAX], const struct package *package,
+			       const struct resource *agent, unsigned same, const char *boot)
+{
+	const uint32_t type = sum_add(0, agent->agent.type);
+	char name[KEEPER_RECORD_BYTES], object[9] = "*", settings[9] = "*";
+	uint32_t sum = type;
+
+	/* Their order does not count. */
 	for (unsigned i = 0; i < agent->settings_count; i++)
-		sum = sum_add(sum_add(sum, agent->settings[i].name),
-			      agent->settings[i].value ?: "");
-	if (!has_any_settings)
+		sum += sum_add(sum_add(0, agent->settings[i].name), agent->settings[i].value ?: "");
+	if (same & SAME_SETTINGS)
 		snprintf(settings, sizeof settings, "%08x", sum);
-	snprintf(name, sizeof name, "%08x.%s.%s", object, settings, boot);
+	if (same & SAME_OBJECT)
+		snprintf(object, sizeof object, "%08x",
+			 known_object(agent) ? sum_add(0, known_object(agent))
+					     : sum_add(sum_add(type, package->name), agent->name));
+	snprintf(name, sizeof name, "%s.%s.%s", object, settings, boot);
 	return cluster_file_package_path(path, name, KEEPER_STARTED);
 }
 
@@ -177,16 +182,17 @@ int crash_record(const struct keeper *keeper, const struct resource *agent, stru
 		return err->rc;
 	package_write(keeper->package, 1,
 		      text + snprintf(text, HEAD_BYTES, "%u\n", item_of(keeper, agent)));
-	if (access(record_path(path, keeper->package, agent, 0, boot), F_OK) &&
+	if (access(record_path(path, keeper->package, agent, SAME_BOTH, boot), F_OK) &&
 	    (folder_make(cluster_file_path(folder, "packages"), 0700) ||
 	     file_replace(path, text, strlen(text)))) {
 		err_set(err, RC_INTERNAL, "make room there", "%.200s: %s", folder, strerror(errno));
 		if (is_to_stop(agent))
 			return err->rc;
 		keeper_say("%s; so %s is not asked after a crash", err->text, agent->name);
+		return 0;
 	}
-	if (is_to_stop(agent))
-		records_each(record_path(path, keeper->package, agent, 1, "*"), lock_await);
+	for (unsigned same = SAME_OBJECT; same <= SAME_SETTINGS; same++)
+		records_each(record_path(path, keeper->package, agent, same, "*"), lock_await);
 	return 0;
 }
 
@@ -202,7 +208,7 @@ void crash_records_drop(const struct keeper_core *core)
 		    machine_boot_text(boot, &ignored))
 			continue;
 		/* Only an agent that has worked here has also ended what an earlier boot had begun. */
-		records_each(record_path(path, core->package, it, 0,
+		records_each(record_path(path, core->package, it, SAME_BOTH,
 					 core->items[i].has_started ? "*" : boot),
 			     unlink);
 	}
@@ -224,14 +230,11 @@ int crash_record_open(const char *path)
 static enum crash_finding agent_clear(const struct keeper *keeper, const struct resource *agent)
 {
 	const char *link = package_agent_setting(agent, "symlink", "link");
-	char pattern[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
 	enum agent_sight sight, before;
 	struct err ignored;
 
-	if (machine_boot_text(boot, &ignored) || program_environment(keeper, &ignored))
+	if (program_environment(keeper, &ignored))
 		return CRASH_UNKNOWN;
-	if (records_each(record_path(pattern, keeper->package, agent, 1, boot), NULL))
-		return CRASH_RESTARTED;
 	if (link && is_on_shared_mount(link))
 		return CRASH_CLEAR;
 	sight = before = agent_after_crash(keeper, agent, 0);
@@ -244,6 +247,40 @@ static enum crash_finding agent_clear(const struct keeper *keeper, const struct 
 	return before == AGENT_ABSENT ? CRASH_CLEAR : CRASH_STOPPED;
 }
 
+/* CRASH_CLEAR: this boot has not started it. One with the same settings may be this agent under another name. */
+static enum crash_finding restart_look(const struct package *package, const struct resource *agent)
+{
+	char pattern[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
+	struct err ignored;
+
+	if (machine_boot_text(boot, &ignored))
+		return CRASH_UNKNOWN;
+	if (records_each(record_path(pattern, package, agent, SAME_OBJECT, boot), NULL))
+		return CRASH_RESTARTED;
+	return records_each(record_path(pattern, package, agent, SAME_SETTINGS, boot), NULL)
+		       ? CRASH_UNKNOWN
+		       : CRASH_CLEAR;
+}
+
+/* An agent may hang without its disks, and a start must not wait for that. The caller kills what is left of it. */
+static enum crash_finding agent_clear_or_yield(const struct keeper *keeper,
+					       const struct resource *agent)
+{
+	enum crash_finding restart = restart_look(keeper->package, agent);
+	const pid_t pid = restart ? -1 : fork();
+	int status = SIGKILL;
+
+	if (pid == 0)
+		_exit((int)agent_clear(keeper, agent));
+	while (pid > 0 && waitpid(pid, &status, WNOHANG) == 0) {
+		restart = restart ?: restart_look(keeper->package, agent);
+		if (restart)
+			kill(pid, SIGKILL);
+		clock_sleep_until(mono_add_ms(clock_now(), LOOK_MS));
+	}
+	return restart ?: WIFEXITED(status) ? WEXITSTATUS(status) : CRASH_UNKNOWN;
+}
+
 enum crash_finding crash_clear(const struct keeper *keeper, unsigned item, const char *path)
 {
 	const struct package *package = keeper->package;
@@ -251,7 +288,7 @@ enum crash_finding crash_clear(const struct keeper *keeper, unsigned item, const
 
 	if (item > package->resources_count || package->resources[item - 1].kind != RESOURCE_AGENT)
 		return CRASH_UNKNOWN;
-	finding = agent_clear(keeper, &package->resources[item - 1]);
+	finding = agent_clear_or_yield(keeper, &package->resources[item - 1]);
 	printf("%s\n%s\n", package->name, package->resources[item - 1].name);
 	if (finding == CRASH_CLEAR || finding == CRASH_STOPPED)
 		unlink(path);

@@ -20,8 +20,10 @@ flag_add() {
 		#!/bin/sh
 		flag=/etc/holdfast/$SG_PACKAGE
 		echo "$1" >>"/run/asked.$SG_PACKAGE"
+		rm "/etc/holdfast/hang.$SG_PACKAGE" 2>/dev/null && exec sleep 901
+		[ "$1" != start ] || ! pgrep -xf 'sleep 901' || exit 1
 		if [ -e "/etc/holdfast/blind.$SG_PACKAGE" ]; then
-			case $1 in start | monitor) exit 1 ;; *) exit 0 ;; esac
+			case $1 in start | monitor) exit 5 ;; *) exit 0 ;; esac
 		fi
 		case $1 in start) touch "$flag" ;; stop) rm -f "$flag" ;; monitor) [ -e "$flag" ] || exit 7 ;; esac
 	AGENT
@@ -64,4 +66,17 @@ is_untold() { ! is_told; }
 	# A record of the same boot is no crash.
 	run -11 on b holdfast-keeper --after-crash "$(on b sh -c 'grep -l symlink /var/lib/holdfast/packages/*.started')"
 	has b link
+}
+
+@test "a start ends the look after a crash, and does not wait for it" {
+	cluster 2 --packages --bmc --watchdog 60 --set 'POWER_ON_AFTER_FENCE no' --set 'MEMBER_TIMEOUT 5s'
+	flag_add job --set agent_after_crash=stop --set agent_monitor_timeout=900
+	nodes power off a
+	touch "$NODES/a/etc/hang.job"
+	await b '.lost == []'
+	eventually has b job
+	nodes power on a
+	eventually on a pgrep -xf 'sleep 901'
+	eventually on b holdfast package move --preview job a
+	on b holdfast package move -t 90 job a
 }
