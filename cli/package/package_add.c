@@ -33,7 +33,7 @@ const struct option_row package_add_options[] = {
 	{ "unit", 0, "UNIT", "a unit of systemd", LIST(units) },
 	{ "user", 0, "USER", "runs COMMAND", .text = &user },
 	{ "node", 'n', "NODE", "where it may run, the best first; default: all", LIST(nodes) },
-	{ "set", 0, "SETTING", "one more line of the file, as in service_restart=3",
+	{ "set", 0, "SETTING", "a line at the end of the file, as in service_restart=3",
 	  LIST(settings) },
 	{ "replace", 0, NULL, "the package may exist", .flag = &replaces },
 	{ .rows = change_options },
@@ -206,13 +206,34 @@ static void option_cite(struct err *err, const char *text)
 			rest);
 }
 
+/* S5: a --set reaches the last agent, wherever it stands. On the wrong one these would waive a proof. */
+static int settings_check(struct admin *admin)
+{
+	static const char *const names[] = { "agent_disks_only", "agent_trust_stop",
+					     "agent_after_crash" };
+
+	for (unsigned i = 0; agents.count > 1 && i < settings.count; i++)
+		for (size_t n = 0; n < sizeof names / sizeof *names; n++)
+			if (strncasecmp(settings.items[i], names[n], strlen(names[n])) == 0)
+				return ADMIN_FAIL(
+					admin, RC_CONFIG,
+					"leave it out, then put it into the file: holdfast package "
+					"show --file",
+					"--set %s: cannot tell which of the agents is meant",
+					names[n]);
+	return 0;
+}
+
 static int line_read(struct admin *admin)
 {
 	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out;
 	int rc;
 
+	if (settings_check(admin))
+		return admin->err.rc;
+	out = open_memstream(&text, &size);
 	if (out)
 		package_put(out, admin->cli);
 	if (out && fclose(out) == 0)

@@ -55,6 +55,11 @@ starts() { wc -l <"$NODES/starts"; }
 
 has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 
+@test "S5: one line waives no proof for an agent that it may not mean" {
+	run ! package add two --agent ocf:heartbeat:Dummy --set agent_disks_only=yes --agent ocf:heartbeat:IPaddr2,ip=10.13.2.78
+	[[ $output == *'which of the agents'* ]]
+}
+
 @test "a start on one node forgets the failures on all" {
 	run ! package add late --agent ocf:heartbeat:symlink,link=/run/late/link,target=/etc/passwd
 	on a mkdir /run/late
