@@ -109,7 +109,7 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	on a rm /run/base.up
 	logged a 'package app stops'
 	run ! on b holdfast status
-	[[ ${output//[[:space:]]/} == *itrestartsanagentoraunitona:*stoppeditsdependants* ]]
+	[[ ${output//[[:space:]]/} == *itrestartsaresourceona:*stoppeditsdependants* ]]
 }
 
 @test "what the admin takes from a base in maintenance resets no node" {
