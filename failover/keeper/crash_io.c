@@ -251,12 +251,16 @@ static enum crash_finding agent_clear(const struct keeper *keeper, const struct 
 static enum crash_finding restart_look(const struct package *package, const struct resource *agent)
 {
 	char pattern[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
+	struct keeper_report report;
 	struct err ignored;
 
 	if (machine_boot_text(boot, &ignored))
 		return CRASH_UNKNOWN;
 	if (records_each(record_path(pattern, package, agent, SAME_OBJECT, boot), NULL))
 		return CRASH_RESTARTED;
+	/* A changed package may run the same thing without a record. */
+	if (is_to_stop(agent) && keeper_read(package->name, &report, NULL) == 0 && report.state)
+		return CRASH_UNKNOWN;
 	return records_each(record_path(pattern, package, agent, SAME_SETTINGS, boot), NULL)
 		       ? CRASH_UNKNOWN
 		       : CRASH_CLEAR;

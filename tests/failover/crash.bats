@@ -78,5 +78,10 @@ is_untold() { ! is_told; }
 	nodes power on a
 	eventually on a pgrep -xf 'sleep 901'
 	eventually on b holdfast package move --preview job a
+	on a sh -c 'cp /var/lib/holdfast/packages/*.started /run/record'
 	on b holdfast package move -t 90 job a
+	# Nor does a later look stop a copy that has no record.
+	on a sh -c 'rm /var/lib/holdfast/packages/*.started'
+	run -12 on a holdfast-keeper --after-crash /run/record
+	has a job
 }
