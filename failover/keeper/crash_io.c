@@ -33,8 +33,6 @@
 
 enum { HEAD_BYTES = 16, LOOK_MS = 20 };
 
-#define FOLDER_OF(path) strndupa(path, (size_t)(basename(path) - (path)))
-
 /* A link there is also that of the next owner. */
 static int is_on_shared_mount(const char *link)
 {
@@ -43,7 +41,7 @@ static int is_on_shared_mount(const char *link)
 					  OCFS2_SUPER_MAGIC };
 	struct statfs mount;
 
-	if (statfs(FOLDER_OF(link), &mount))
+	if (statfs(strndupa(link, (size_t)(basename(link) - link)), &mount))
 		return 0;
 	for (size_t i = 0; i < sizeof types / sizeof *types; i++)
 		if ((uint32_t)mount.f_type == types[i])
@@ -94,17 +92,6 @@ static int xinetd_disable(const char *service, struct err *err)
 	return launch_run(&launch, err);
 }
 
-/* Else a power cut could undo the stop, and not the removal of its record. */
-static void path_flush(const char *path)
-{
-	const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	fsync(fd);
-	close(fd);
-}
-
 int crash_stop_finish(const struct resource *agent, struct err *err)
 {
 	const char *link = package_agent_setting(agent, "symlink", "link");
@@ -112,8 +99,9 @@ int crash_stop_finish(const struct resource *agent, struct err *err)
 
 	if (service && xinetd_disable(service, err))
 		return STOP_UNCONFIRMED;
+	/* Else a power cut could undo the stop, and not the removal of its record. */
 	if (link || service)
-		path_flush(link ? FOLDER_OF(link) : "/etc/xinetd.d");
+		folder_sync_of(link ?: "/etc/xinetd.d/.");
 	return 0;
 }
 
