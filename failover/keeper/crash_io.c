@@ -33,7 +33,7 @@
 
 enum { HEAD_BYTES = 16, LOOK_MS = 20 };
 
-/* A link there is also that of the next owner. */
+/* A link there is also that of the next owner. -1: nobody can tell. */
 static int is_on_shared_mount(const char *link)
 {
 	static const uint32_t types[] = { NFS_SUPER_MAGIC,  CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC,
@@ -42,7 +42,7 @@ static int is_on_shared_mount(const char *link)
 	struct statfs mount;
 
 	if (statfs(strndupa(link, (size_t)(basename(link) - link)), &mount))
-		return 0;
+		return errno == ENOENT ? 0 : -1;
 	for (size_t i = 0; i < sizeof types / sizeof *types; i++)
 		if ((uint32_t)mount.f_type == types[i])
 			return 1;
@@ -79,11 +79,14 @@ static int is_to_ask(const struct package *package, const struct resource *it)
 /* Without a running xinetd its agent stops nothing, and says "not running". The service would come back with xinetd. */
 static int xinetd_disable(const char *service, struct err *err)
 {
-	static const char script[] = "file=/etc/xinetd.d/$0 line='^(\\s*disable\\s*=\\s*)no'\n"
-				     "[ -e \"$file\" ] || exit 0\n"
-				     "grep -qE \"$line\" \"$file\" || exit $(($? - 1))\n"
-				     "sed -i -E \"s/$line/\\1yes/\" \"$file\" || exit\n"
-				     "pkill -HUP -x -U root xinetd || true\n";
+	static const char script[] =
+		"file=/etc/xinetd.d/$0 line='^(\\s*disable\\s*=\\s*)'\n"
+		"[ -e \"$file\" ] || exit 0\n"
+		"if grep -qE \"${line}no\" \"$file\"; then edit=\"s/${line}no/\\1yes/\"\n"
+		"elif grep -qE \"$line\" \"$file\"; then exit 0\n"
+		"else edit='s/^\\s*}/\\tdisable = yes\\n&/'; fi\n"
+		"sed -i -E \"$edit\" \"$file\" || exit\n"
+		"pkill -HUP -x -U root xinetd || [ $? = 1 ]\n";
 	const struct launch launch = { .name = "disabling the service of xinetd",
 				       .argv = (const char *const[]){ "/bin/sh", "-c", script,
 								      service, NULL },
@@ -92,16 +95,36 @@ static int xinetd_disable(const char *service, struct err *err)
 	return launch_run(&launch, err);
 }
 
+/* Else a power cut could undo the stop, and not the removal of its record. Returns 0, or -1 with errno. */
+static int stop_flush(const struct resource *agent)
+{
+	const char *path = package_agent_setting(agent, "symlink", "link");
+	const char *service = package_agent_setting(agent, "Xinetd", "service");
+	char file[PATH_MAX];
+	int rc = 0;
+
+	if (service) {
+		int fd;
+
+		snprintf(file, sizeof file, "/etc/xinetd.d/%s", service);
+		path = file;
+		fd = open(path, O_RDONLY | O_CLOEXEC);
+		rc = fd < 0 ? -1 : fsync(fd);
+		if (fd >= 0)
+			close(fd);
+	}
+	return path && (rc || folder_sync_of(path)) && errno != ENOENT ? -1 : 0;
+}
+
 int crash_stop_finish(const struct resource *agent, struct err *err)
 {
-	const char *link = package_agent_setting(agent, "symlink", "link");
 	const char *service = package_agent_setting(agent, "Xinetd", "service");
 
 	if (service && xinetd_disable(service, err))
 		return STOP_UNCONFIRMED;
-	/* Else a power cut could undo the stop, and not the removal of its record. */
-	if (link || service)
-		folder_sync_of(link ?: "/etc/xinetd.d/.");
+	/* The agent has stopped, so this is not worth a reset. */
+	if (stop_flush(agent))
+		keeper_say("agent %s: a crash may undo its stop: %s", agent->name, strerror(errno));
 	return 0;
 }
 
@@ -137,26 +160,29 @@ static const char *record_path(char path[PATH_MAX], const struct package *packag
 	return cluster_file_package_path(path, name, KEEPER_STARTED);
 }
 
-/* `act` may be NULL. Returns whether there may be any. */
+/* `act` may be NULL. Returns whether there are any, or -1 if the search or an act has failed. */
 static int records_each(const char *pattern, int (*act)(const char *path))
 {
 	glob_t all = { 0 };
-	const int rc = glob(pattern, GLOB_ERR, NULL, &all);
+	int rc = glob(pattern, GLOB_ERR, NULL, &all);
 
 	for (size_t i = 0; act && i < all.gl_pathc; i++)
-		act(all.gl_pathv[i]);
+		if (act(all.gl_pathv[i]))
+			rc = GLOB_ABORTED;
 	globfree(&all);
-	return rc != GLOB_NOMATCH;
+	return rc == GLOB_NOMATCH ? 0 : rc ? -1 : 1;
 }
 
 static int lock_await(const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int rc;
 
 	if (fd < 0)
-		return -1;
-	flock(fd, LOCK_EX);
-	return close(fd);
+		return errno == ENOENT ? 0 : -1;
+	rc = flock(fd, LOCK_EX);
+	close(fd);
+	return rc;
 }
 
 int crash_record(const struct keeper *keeper, const struct resource *agent, struct err *err)
@@ -180,7 +206,11 @@ int crash_record(const struct keeper *keeper, const struct resource *agent, stru
 		return 0;
 	}
 	for (unsigned same = SAME_OBJECT; same <= SAME_SETTINGS; same++)
-		records_each(record_path(path, keeper->package, agent, same, "*"), lock_await);
+		if (records_each(record_path(path, keeper->package, agent, same, "*"), lock_await) <
+			    0 &&
+		    is_to_stop(agent))
+			return err_set(err, RC_INTERNAL, "check that disk",
+				       "%.200s: cannot be locked", path);
 	return 0;
 }
 
@@ -218,19 +248,20 @@ int crash_record_open(const char *path)
 static enum crash_finding agent_clear(const struct keeper *keeper, const struct resource *agent)
 {
 	const char *link = package_agent_setting(agent, "symlink", "link");
+	const int is_shared = link ? is_on_shared_mount(link) : 0;
 	enum agent_sight sight, before;
 	struct err ignored;
 
-	if (program_environment(keeper, &ignored))
+	if (is_shared < 0 || program_environment(keeper, &ignored))
 		return CRASH_UNKNOWN;
-	if (link && is_on_shared_mount(link))
+	if (is_shared)
 		return CRASH_CLEAR;
 	sight = before = agent_after_crash(keeper, agent, 0);
 	if (sight != AGENT_ABSENT && is_to_stop(agent))
 		sight = agent_after_crash(keeper, agent, 1);
 	if (sight != AGENT_ABSENT)
 		return before == AGENT_RUNS ? CRASH_RUNS : CRASH_UNKNOWN;
-	if (crash_stop_finish(agent, &ignored))
+	if (crash_stop_finish(agent, &ignored) || stop_flush(agent))
 		return CRASH_UNKNOWN;
 	return before == AGENT_ABSENT ? CRASH_CLEAR : CRASH_STOPPED;
 }
@@ -241,11 +272,13 @@ static enum crash_finding restart_look(const struct package *package, const stru
 	char pattern[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
 	struct keeper_report report;
 	struct err ignored;
+	int found;
 
 	if (machine_boot_text(boot, &ignored))
 		return CRASH_UNKNOWN;
-	if (records_each(record_path(pattern, package, agent, SAME_OBJECT, boot), NULL))
-		return CRASH_RESTARTED;
+	found = records_each(record_path(pattern, package, agent, SAME_OBJECT, boot), NULL);
+	if (found)
+		return found < 0 ? CRASH_UNKNOWN : CRASH_RESTARTED;
 	/* A changed package may run the same thing without a record. */
 	if (is_to_stop(agent) && keeper_read(package->name, &report, NULL) == 0 && report.state)
 		return CRASH_UNKNOWN;

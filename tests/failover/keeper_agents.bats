@@ -220,16 +220,28 @@ teardown_file() { box_down; }
 	done
 }
 
-@test "S11: a service of xinetd is disabled though xinetd has ended first" {
+xinetd_start() {
 	inside sh -c 'mkdir -p /etc/xinetd.d; echo " disable = yes" >/etc/xinetd.d/hi'
 	cp /bin/sleep "$T/xinetd"
 	inside setsid -f nohup "$T/xinetd" 900 &>/dev/null 3>&-
 	eventually inside pgrep -x xinetd
 	OCF_ROOT=/usr/lib/ocf start 'agent_name x' 'agent_type ocf:heartbeat:Xinetd' 'agent_parameter service hi'
 	await 'running*'
+}
+
+@test "S11: a service of xinetd is disabled though xinetd has ended first" {
+	xinetd_start
 	inside pkill -xf "$T/xinetd 900"
 	halt
 	inside grep -x ' disable = yes' /etc/xinetd.d/hi
+}
+
+@test "S11: also one whose file has lost its line for that" {
+	xinetd_start
+	inside sh -c 'printf "service hi\n{\n}\n" >/etc/xinetd.d/hi'
+	inside pkill -xf "$T/xinetd 900"
+	halt
+	[ "$(inside cat /etc/xinetd.d/hi | xargs)" = 'service hi { disable = yes }' ]
 }
 
 @test "S11: what the stop after the killing leaves is killed too" {
