@@ -36,6 +36,7 @@
 #define INNER "/all/"
 #define NOTE "user.holdfast.lock"
 #define NOTE_DOOM "user.holdfast.doom"
+#define NOTE_RECALL "user.holdfast.recall"
 #define NOTE_PATH "user.holdfast.v2"
 
 enum {
@@ -155,14 +156,14 @@ int group_is_inside(pid_t pid)
 	return own && *own;
 }
 
-static int note_set(const char *name, const char *key, const char *text)
+static int note_set(const char *name, const char *key, const char *text, int flags)
 {
 	int fd = openat(hierarchy, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int rc;
 
 	if (fd < 0)
 		return -errno;
-	rc = fsetxattr(fd, key, text, strlen(text), 0) == 0 ? 0 : -errno;
+	rc = fsetxattr(fd, key, text, strlen(text), flags) == 0 ? 0 : -errno;
 	close(fd);
 	return rc;
 }
@@ -182,9 +183,24 @@ static int note_get(const char *name, const char *key, char *text, size_t size)
 	return got < 0 ? (int)got : 0;
 }
 
+static void note_remove(const char *name, const char *key)
+{
+	const int fd = openat(hierarchy, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd >= 0) {
+		fremovexattr(fd, key);
+		close(fd);
+	}
+}
+
+void group_note_remove(const char *name)
+{
+	note_remove(name, NOTE);
+}
+
 int group_note_set(const char *name, const char *text)
 {
-	return note_set(name, NOTE, text);
+	return note_set(name, NOTE, text, 0);
 }
 
 int group_note_get(const char *name, char *text, size_t size)
@@ -194,12 +210,41 @@ int group_note_get(const char *name, char *text, size_t size)
 
 int group_doom_set(const char *name, const char *why)
 {
-	return note_set(name, NOTE_DOOM, why);
+	return note_set(name, NOTE_DOOM, why, 0);
 }
 
 int group_is_doomed(const char *name, char *why, size_t size)
 {
 	return note_get(name, NOTE_DOOM, why, size) == 0;
+}
+
+void group_recall_allow(const char *name)
+{
+	note_set(name, NOTE_RECALL, "none", XATTR_CREATE);
+}
+
+void group_recall_forbid(const char *name)
+{
+	note_remove(name, NOTE_RECALL);
+}
+
+int group_recall(const char *name, const char *why)
+{
+	char outer[GROUP_NAME_BYTES];
+
+	for (size_t end = NAME_LENGTH; end <= strlen(name); end += strlen(INNER) + NAME_LENGTH) {
+		snprintf(outer, sizeof outer, "%.*s", (int)end, name);
+		if (note_set(outer, NOTE_RECALL, why, XATTR_REPLACE) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+int group_is_recalled(const char *name, const char *why)
+{
+	char text[16];
+
+	return note_get(name, NOTE_RECALL, text, sizeof text) == 0 && strcmp(text, why) == 0;
 }
 
 /* ---- making one ---- */
@@ -231,7 +276,7 @@ static void unified_make(const char *name)
 	    snprintf(path, sizeof path, "./%s/%s", own, name + strlen(name) - NAME_LENGTH) <
 		    (int)sizeof path &&
 	    (mkdirat(unified, path, 0755) == 0 || errno == EEXIST) &&
-	    note_set(name, NOTE_PATH, path))
+	    note_set(name, NOTE_PATH, path, 0))
 		unlinkat(unified, path, AT_REMOVEDIR);
 }
 
@@ -560,16 +605,6 @@ void group_remove(const char *name)
 		return;
 	/* Processes that are held at their exit keep it; it is nobody's any more. */
 	group_note_remove(name);
-}
-
-void group_note_remove(const char *name)
-{
-	const int fd = openat(hierarchy, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd >= 0) {
-		fremovexattr(fd, NOTE);
-		close(fd);
-	}
 }
 
 static int inner_each(const char *folder, void (*found)(const char *name, void *context),

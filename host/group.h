@@ -99,6 +99,15 @@ int group_note_get(const char *name, char *text, size_t size);
 int group_doom_set(const char *name, const char *why);
 int group_is_doomed(const char *name, char *why, size_t size);
 
+/* A recall asks the keeper of a package to stop it in order. The keeper allows that for as long as it watches the group. */
+void group_recall_allow(const char *name);
+void group_recall_forbid(const char *name);
+
+/* Recall the package that has this group, or one around it. `why`: "stop" of lockd, or "view" for the end of the lease.
+ * Returns whether there is such a package. */
+int group_recall(const char *name, const char *why);
+int group_is_recalled(const char *name, const char *why);
+
 /* The group belongs to no lock any more, whatever runs in it. */
 void group_note_remove(const char *name);
 

@@ -103,6 +103,13 @@ static void run_end(struct run *run, int status, mono_t kill_at)
 	lock_command_end(&run->command);
 }
 
+/* The keeper of a package around this process must not take the end of the command for a failure. */
+static void lease_end_tell(const struct run *run)
+{
+	if (run->epoch)
+		group_recall(run->command.group, "view");
+}
+
 /* lockd's connection has ended, or makes no sense any more. */
 static void link_lost(struct run *run, const char *why)
 {
@@ -181,6 +188,7 @@ static void told_granted(struct run *run, const json_t *object)
 		lock_run_say(
 			run->cli,
 			"got, but the lease was over when this was read; the command is not begun");
+		lease_end_tell(run);
 		run->exit = LOCK_EXIT_LOST;
 		run->phase = PHASE_OVER;
 		return;
@@ -305,6 +313,8 @@ static void line_take(struct run *run, const json_t *object)
 {
 	json_int_t id = member_number(object, "id");
 
+	if (member_is(object, "why", "view"))
+		lease_end_tell(run);
 	if (json_object_get(object, "progress"))
 		progress_take(run, object);
 	else if (id == run->lock_id && json_object_get(object, "ok"))
@@ -474,10 +484,12 @@ static void lease_fetch(struct run *run)
 	json_t *lease = NULL;
 
 	if (rpc_client_ask(&clusterd_daemon, "lock-lease", json_pack("{s:I}", "epoch", run->epoch),
-			   left_ms < CONNECT_MS ? left_ms : CONNECT_MS, &lease, &err) == 0)
+			   left_ms < CONNECT_MS ? left_ms : CONNECT_MS, &lease, &err) == 0) {
 		told_lease(run, lease);
-	else if (err.rc == RC_STATE)
+	} else if (err.rc == RC_STATE) {
+		lease_end_tell(run);
 		told_end(run, err.text, mono_add_ms(clock_now(), run->kill_left_ms));
+	}
 	json_decref(lease);
 }
 
@@ -514,6 +526,7 @@ static void run_look(struct run *run)
 				     ? "the command is ended: the lease was not renewed; the "
 				       "lock disks or lockd do not answer, see holdfast status"
 				     : "the command is ended: no lockd has come back in time");
+		lease_end_tell(run);
 		run_end(run, run->linked ? LOCK_EXIT_LOST : LOCK_EXIT_NO_LOCKD, MONO_NEVER);
 	}
 	if (run->phase == PHASE_RUN && !run->linked && mono_reached(now, run->again_at))

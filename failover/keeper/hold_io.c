@@ -277,8 +277,7 @@ static void progress_take(const json_t *line)
 	    hold.wish == WISH_REVOKE)
 		return;
 	hold.is_ending = hold.wish == WISH_HOLD && member_is(line, "why", "view");
-	hold.is_recalled = hold.wish == WISH_HOLD && member_is(line, "why", "stop");
-	if (hold.is_ending || hold.is_recalled)
+	if (hold.is_ending)
 		keeper_say("%s", hold.why.text);
 	else
 		end_as(HOLD_LOST);
@@ -560,6 +559,7 @@ int hold_begin(const struct keeper *keeper, struct err *err)
 		return err_set(err, RC_CONFIG, "remove its GUARDED_DISK",
 			       "package %s: has many copies, and only one could write",
 			       keeper->package->name);
+	group_recall_allow(keeper->group);
 	if (wish_set(keeper, WISH_HOLD, err))
 		return err->rc;
 	/* What uses a disk now has stale caches, and the release would end it. */
@@ -599,11 +599,29 @@ static void doom_look(void)
 	end_as(HOLD_LOST);
 }
 
+/* A package without a lock is recalled too, if a command in it has one. */
+static int recall_is_new(const char *why)
+{
+	return hold.keeper && hold.wish == WISH_HOLD && !hold.is_ending && !hold.is_recalled &&
+	       group_is_recalled(hold.keeper->group, why);
+}
+
+static void recall_look(void)
+{
+	if (recall_is_new("stop")) {
+		hold.is_recalled = 1;
+		err_set(&hold.why, RC_STATE, NULL, "it uses a lock, and lockd stops");
+	} else if (recall_is_new("view")) {
+		hold.is_ending = 1;
+		keeper_say("a lock inside it ends with the lease");
+	}
+}
+
 int hold_has_news(void)
 {
 	char why[16];
 
-	return doom_is_new(why, sizeof why);
+	return doom_is_new(why, sizeof why) || recall_is_new("stop") || recall_is_new("view");
 }
 
 int hold_is_doomed(void)
@@ -622,6 +640,7 @@ enum hold_state hold_look(struct err *why)
 		next_try();
 	link_read();
 	doom_look();
+	recall_look();
 	*why = hold.why;
 	return hold.state;
 }

@@ -454,7 +454,7 @@ static void news_take(void)
 {
 	if (fds[FD_CHILDREN].revents)
 		children_reap();
-	if (fds[FD_HOLD].revents)
+	if (fds[FD_HOLD].revents || hold_has_news())
 		step(lock_event());
 	if ((fds[FD_BELL].revents && bell_has_rung()) || mono_reached(clock_now(), read_at))
 		bell_answer();
@@ -559,6 +559,8 @@ static void news_write(void)
 	if (core->run.phase == COPY_HALTED &&
 	    group_note_get(memory.group, note, sizeof note) == -ENODATA)
 		group_remove(memory.group);
+	if (core->run.phase == COPY_DETACHED)
+		group_recall_forbid(memory.group);
 	progress_say();
 	has_news = calls_begin() != 0;
 	if (has_news && !was_stuck)

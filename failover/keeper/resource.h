@@ -95,7 +95,7 @@ int hold_is_recalled(void);
 /* Has lockd begun to kill the package's control group, as far as hold_look() has seen? */
 int hold_is_doomed(void);
 
-/* Would hold_look() find that out now? The descriptor may not tell. */
+/* Would hold_look() find out one of these three now? The descriptor may not tell, so ask in each turn. */
 int hold_has_news(void);
 
 /* Is there a guarded disk that cannot reserve? That is known once the lock is held. */

@@ -148,7 +148,6 @@ static void job_adopt(struct lock_core *core, const struct lock_event *event, st
 	job->slot = event->slot;
 	job->term = event->term;
 	job->is_unsettled = event->is_unsettled;
-	job->is_package = event->is_package;
 	job->stage = LOCK_STAGE_HELD;
 	job->look_at = core->now; /* is it still held? */
 	/* Other nodes may regard that incarnation as over. Or the term rests on the other kind of lease. */
@@ -185,9 +184,7 @@ static void job_drop(struct lock_core *core, struct lock_job *job, struct lock_o
 			return;
 		job->why = why;
 		job->stage = LOCK_STAGE_ENDING;
-		/* A package has timeouts of its own, and the lease is renewed meanwhile. */
-		job->again = job->is_package ? MONO_NEVER
-					     : mono_add_ms(core->now, LOCK_STOP_GRACE_MS);
+		job->again = mono_add_ms(core->now, LOCK_STOP_GRACE_MS);
 		lock_action_add(out, LOCK_ACTION_END, job);
 		return;
 	case LOCK_STAGE_GUARD:
@@ -509,13 +506,6 @@ static void event_take(struct lock_core *core, const struct lock_event *event, s
 
 /* ---- what time brings ---- */
 
-/* Does only the lease limit what runs under it? */
-static int is_open_ended(const struct lock_job *job)
-{
-	return job->stage == LOCK_STAGE_HELD ||
-	       (job->stage == LOCK_STAGE_ENDING && job->is_package && job->why == LOCK_WHY_STOP);
-}
-
 /* Something runs under the lock. */
 static void held_age(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
@@ -527,7 +517,7 @@ static void held_age(struct lock_core *core, struct lock_job *job, struct lock_o
 		return;
 	if (mono_reached(core->now, lock_kill_at(core, job))) {
 		lock_job_kill(job, out, why);
-	} else if (is_open_ended(job) && mono_reached(core->now, lock_end_at(core))) {
+	} else if (job->stage == LOCK_STAGE_HELD && mono_reached(core->now, lock_end_at(core))) {
 		job->why = why;
 		job->stage = LOCK_STAGE_ENDING;
 		/* During a halt the lease is still renewed. */
@@ -653,7 +643,7 @@ mono_t lock_core_deadline(const struct lock_core *core)
 	for (size_t i = 0; i < LOCK_JOBS_MAX; i++) {
 		const struct lock_job *job = &core->jobs[i];
 
-		if (is_open_ended(job)) {
+		if (job->stage == LOCK_STAGE_HELD) {
 			first = mono_min(first, lock_end_at(core));
 			first = mono_min(first, job->look_at);
 		} else if (job->stage == LOCK_STAGE_ENDING) {

@@ -215,7 +215,7 @@ struct lock_event {
 	uint64_t confirmed; /* BREAK: the term whose holder the operator vouches for; 0: none */
 	uint32_t slot;	    /* ADOPT */
 	int is_unsettled;   /* ADOPT: it has data disks that no guard of ours will give back */
-	int is_package;	    /* ACQUIRE, ADOPT */
+	int is_package;	    /* ACQUIRE */
 	int is_orderly;	    /* UNLOCK: the command has succeeded, and left no process */
 	/* READ, CLAIMED; ADOPT */
 	uint64_t token;

@@ -640,11 +640,25 @@ static void part_dying(struct lockd *lockd)
 		lock_step(locks, &event);
 }
 
+/* A package stops in its own order and time, so its locks stay as they are meanwhile. Returns whether any is awaited.
+ * What is not adopted yet cannot be released, so its keeper is only told. */
+static int packages_recall(const struct lockd_locks *locks)
+{
+	int is_awaited = 0;
+
+	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
+		if (ask->run && !ask->is_over && (ask->is_resting || !ask->is_held))
+			is_awaited |= lock_run_recall(ask->run) && !ask->is_old;
+	return is_awaited;
+}
+
 static int part_stop(struct lockd *lockd)
 {
 	struct lockd_locks *locks = lockd_locks_of(lockd);
 	struct lock_event event = { .kind = LOCK_EVENT_STOP };
 
+	if (packages_recall(locks))
+		return 1;
 	lock_old_end(locks);
 	if (!locks->is_core_there)
 		return lock_view_is_attached(locks);

@@ -161,7 +161,6 @@ static void old_adopt(struct lockd_locks *locks, struct lock_ask *ask)
 				    .job = ask->id,
 				    .slot = ask->note.slot,
 				    .term = ask->note.term,
-				    .is_package = lock_run_package(ask->run) != NULL,
 				    .told = &term };
 	const struct lock_event unlock = { .kind = LOCK_EVENT_UNLOCK, .job = ask->id };
 

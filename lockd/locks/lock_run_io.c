@@ -593,6 +593,11 @@ void lock_run_doom(const struct lock_run *run, const char *why)
 			   run->group, strerror(-rc));
 }
 
+int lock_run_recall(const struct lock_run *run)
+{
+	return group_recall(run->group, "stop");
+}
+
 void lock_run_stopped_set(struct lock_run *run)
 {
 	run->is_stopped = 1;

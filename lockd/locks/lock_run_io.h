@@ -94,6 +94,9 @@ void lock_run_doubt_set(struct lock_run *run, int is_in_doubt);
 /* Tell the keeper of a package why it is about to be killed: a word of enum lock_why. */
 void lock_run_doom(const struct lock_run *run, const char *why);
 
+/* lockd stops. Returns whether this is a package, or runs inside one, whose keeper will stop it for that. */
+int lock_run_recall(const struct lock_run *run);
+
 /* End all that is left of the command, then call its lock_run_over, even if that was called before. */
 void lock_run_end(struct lock_run *run);
 

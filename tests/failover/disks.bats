@@ -712,7 +712,7 @@ mount_pin() {
 	on a holdfast package add db --node b --node a --set "script_log_file=$PWD/db.log" -- sleep 900
 	on b sh -c 'kill -STOP $(pidof holdfast-keeper packaged)'
 	nodes signal TERM b lockd
-	logged b 'asked to end .stop'
+	logged b 'still stopping'
 	nodes cut a b
 	logged b 'asked to end .th'
 	logged b 'lock db: its command is being killed'

@@ -49,3 +49,34 @@ teardown() { nodes_teardown; }
 	nodes start a lockd
 	on a holdfast package stop db
 }
+
+# fast_add PACKAGE LOCK COMMAND: a service under that lock, whose failure resets the node.
+fast_add() {
+	on a holdfast package add "$1" --node b --node a --set service_fail_fast_enabled=yes \
+		--set "script_log_file=$PWD/$1.log" -- "$HOLDFAST_BIN/holdfast" lock run --wait 900 "$2" -- sh -c "$3"
+}
+
+@test "a stop of lockd stops a package in order whose service holds a lock, or waits for one" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	# Its save outlasts the five seconds that a command has.
+	fast_add db job "trap 'trap \"\" TERM; sleep 6; touch $PWD/saved; exit' TERM; touch $PWD/got; sleep 900 & wait"
+	eventually test -e got
+	fast_add next job 'sleep 900'
+	eventually grep -q 'held by' next.log
+	nodes signal TERM b lockd
+	logged b 'lockd: left'
+	[ -e saved ]
+	run ! grep 'it has ended' db.log next.log
+	logged a 'lock job: taken'
+	nodes powered b
+}
+
+@test "a service whose lock ends with the lease has not failed" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	fast_add db job "touch $PWD/got; exec sleep 900"
+	eventually test -e got
+	nodes signal STOP b packaged
+	nodes cut a b
+	eventually grep -E 'db is (halted|failing)' db.log
+	run ! grep failing db.log
+}

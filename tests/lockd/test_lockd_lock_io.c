@@ -330,6 +330,12 @@ void lock_run_doubt_set(struct lock_run *run, int is_in_doubt)
 	(void)run, (void)is_in_doubt;
 }
 
+int lock_run_recall(const struct lock_run *run)
+{
+	(void)run;
+	return 0;
+}
+
 void lock_run_doom(const struct lock_run *run, const char *why)
 {
 	(void)run, (void)why;
