@@ -271,7 +271,7 @@ void survey_packages(struct survey *survey)
 		survey_find(survey, SURVEY_DEGRADED, "no package starts or fails over",
 			    "see holdfast package list", "%s",
 			    member_text(survey->packages, "held_up"));
-	if (member_count(survey->packages, "packages"))
+	if (survey->packages)
 		heres = clusterd_ask_all(survey->cluster, "packages-here", HERE_MS);
 	daemons_look(survey, heres);
 	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {

@@ -85,3 +85,25 @@ is_untold() { ! is_told; }
 	run -12 on a holdfast-keeper --after-crash /run/record
 	has a job
 }
+
+@test "S1: a record that cannot be locked bars the start, and status tells of an agent whose package is gone" {
+	cluster 2 --packages --bmc --watchdog 60 --set 'POWER_ON_AFTER_FENCE no' --set 'MEMBER_TIMEOUT 5s'
+	flag_add job --node a --set agent_after_crash=stop
+	record=$(on a sh -c 'ls /var/lib/holdfast/packages/*.started')
+	on a holdfast package stop job
+	record=${record%.*.started}.old.started
+	on a ln -s "$record" "$record"
+	run ! on a holdfast package start job
+	[[ $output == *'cannot be locked'* ]]
+	on a rm "$record"
+	on a holdfast package remove --yes job
+	flag_add other
+	nodes power off a
+	eventually has b other
+	await b '.lost == []'
+	nodes power on a
+	members a b
+	eventually on b holdfast package stop other
+	eventually on b holdfast package remove --yes other
+	eventually is_told
+}
