@@ -41,6 +41,25 @@ teardown_file() { box_down; }
 	inside grep 'name=holdfast:/.' "/proc/$(pid_of 'sleep 1031')/cgroup"
 }
 
+@test "S11: a trusted stop waits for a daemon that was started by hand" {
+	script daemon 'case $1 in' 'start) setsid -f sleep 1032 ;;' 'stop) touch stopped ;;' \
+		'monitor) [ ! -e stopped ] || echo >>looks; pgrep -xf "sleep 1032" || exit 7 ;;' 'esac'
+	is_awaited() { [ "$(wc -l <"$T/looks")" -gt 3 ]; }
+	start 'agent_name d' "agent_type ocf:$T/daemon" 'agent_trust_stop yes' 'agent_halt_timeout 600'
+	await 'running*'
+	ask tell detached
+	await 'detached*ended*'
+	inside kill "$(pid_of 'sleep 1032')"
+	eventually is_gone 'sleep 1032'
+	inside setsid -f sleep 1032
+	eventually pid_of 'sleep 1032'
+	ask adopt halted
+	eventually is_awaited
+	await 'halting*'
+	inside kill "$(pid_of 'sleep 1032')"
+	await 'halted none none*'
+}
+
 @test "a Heartbeat-1 script that can neither stop nor tell its state has not stopped" {
 	script lame '[ ! -e broken ] || { echo "ERROR: Program is not installed"; exit 1; }' \
 		'case $1 in start) touch on ;; stop) rm -f on ;; *) [ -e on ] && echo running ;; esac'
