@@ -6,7 +6,6 @@
 
 #include <fcntl.h>
 #include <linux/dm-ioctl.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -31,35 +30,42 @@ int mapping_is_suspended(const char *number)
 	return flag[0] == '1';
 }
 
-/* Returns the flags of the answer, or -1. */
-static int64_t command_give(unsigned long command, const char *name)
+/* Returns whether it has worked. Then `request` has the answer. */
+static int command_give(unsigned long command, const char *name, struct dm_ioctl *request)
 {
-	struct dm_ioctl request = { .version = { DM_VERSION_MAJOR, 0, 0 },
-				    .data_size = sizeof request };
 	const int fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
 	int failed;
 
 	if (fd < 0)
-		return -1;
-	snprintf(request.name, sizeof request.name, "%s", name);
-	failed = ioctl(fd, command, &request);
+		return 0;
+	*request = (struct dm_ioctl){ .version = { DM_VERSION_MAJOR, 0, 0 },
+				      .data_size = sizeof *request };
+	snprintf(request->name, sizeof request->name, "%s", name);
+	failed = ioctl(fd, command, request);
 	close(fd);
-	return failed ? -1 : (int64_t)request.flags;
+	return !failed;
 }
 
 /* Without DM_SUSPEND_FLAG, DM_DEV_SUSPEND resumes. */
 int mapping_resume(const char *number)
 {
 	char name[DM_NAME_LEN];
-	int64_t flags;
+	struct dm_ioctl answer;
 
 	attribute_read(number, "name", name, sizeof name);
-	flags = command_give(DM_DEV_STATUS, name);
-	return flags >= 0 && !(flags & DM_INACTIVE_PRESENT_FLAG) &&
-	       command_give(DM_DEV_SUSPEND, name) >= 0;
+	return command_give(DM_DEV_STATUS, name, &answer) &&
+	       !(answer.flags & DM_INACTIVE_PRESENT_FLAG) &&
+	       command_give(DM_DEV_SUSPEND, name, &answer);
+}
+
+int mapping_may_be_open(const char *name)
+{
+	struct dm_ioctl answer;
+
+	return !command_give(DM_DEV_STATUS, name, &answer) || answer.open_count;
 }
 
 int mapping_remove(const char *name)
 {
-	return command_give(DM_DEV_REMOVE, name) >= 0;
+	return command_give(DM_DEV_REMOVE, name, &(struct dm_ioctl){ 0 });
 }

@@ -21,6 +21,10 @@ unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_
 unsigned storage_devices_with_bases(const struct keeper *keeper,
 				    const char *paths[CLUSTER_GUARDS_MAX]);
 
+/* Call `found` with the kernel's node of each of those, and of each device that lies on them. It never waits. */
+void storage_nodes_each(const struct keeper *keeper, void (*found)(const char *node, void *context),
+			void *context);
+
 /* S5: this node may have read them while another one wrote, and lockd keeps them open. Drop what it has cached of them,
  * and of those of the packages that it runs with. It may wait. */
 int storage_refresh(const struct keeper *keeper, struct err *err);

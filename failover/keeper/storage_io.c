@@ -60,6 +60,21 @@ unsigned storage_devices_with_bases(const struct keeper *keeper,
 	return devices_list(keeper, 1, paths);
 }
 
+void storage_nodes_each(const struct keeper *keeper, void (*found)(const char *node, void *context),
+			void *context)
+{
+	char disks[CLUSTER_GUARDS_MAX][DEVICE_NUMBER_BYTES] = { "" }, node[DEVICE_NODE_BYTES];
+	const char *paths[CLUSTER_GUARDS_MAX];
+	const unsigned count = storage_devices_with_bases(keeper, paths);
+	struct err ignored;
+
+	for (unsigned i = 0; i < count; i++)
+		if (device_number(paths[i], disks[i], &ignored) == 0 &&
+		    device_node(disks[i], node) == 0)
+			found(node, context);
+	devices_on_each(disks, count, found, context);
+}
+
 int storage_refresh(const struct keeper *keeper, struct err *err)
 {
 	const char *paths[CLUSTER_GUARDS_MAX];

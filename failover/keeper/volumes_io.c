@@ -4,6 +4,9 @@
  *
  * Caller: the keeper, through volumes_driver. The group gets this node's system ID (lvmsystemid(7)), so LVM on other
  * nodes refuses it. That guards against mistakes. Against a node that was lost, the reservation or the proof of its end does.
+ *
+ * LVM reads every disk of the machine, so it hangs with any of them (S8), and stumbles over copies (S12). So it is confined: in
+ * a start to the guarded disks, if the whole group is on those; in a stop to the disks below the active volumes.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,6 +23,7 @@
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/file.h"
+#include "host/mapping.h"
 #include "host/mounts.h"
 
 enum {
@@ -27,6 +31,7 @@ enum {
 	UUID_BYTES = 40,
 	PREFIX_BYTES = 264,
 	REPORT_BYTES = 32768,
+	SCOPE_BYTES = 16384,
 	STOP_TRIES = 5,
 	AGAIN_MS = 200,
 	NEEDS_MS = 10000
@@ -87,7 +92,8 @@ static int mapping_read(const char *folder, const char *name, char text[PREFIX_B
 }
 
 struct volume {
-	char number[PREFIX_BYTES], node[PREFIX_BYTES + 16];
+	const char *folder; /* in sysfs */
+	char name[PREFIX_BYTES], number[PREFIX_BYTES], node[PREFIX_BYTES + 16];
 };
 
 /* Which volumes are meant. */
@@ -153,14 +159,15 @@ static int volumes_any(const struct choice *choice,
 
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		const char *folder = found.gl_pathv[i];
-		char name[PREFIX_BYTES], uuid[PREFIX_BYTES];
-		struct volume it;
-		const int is_read = mapping_read(folder, "dm/name", name) &&
+		char uuid[PREFIX_BYTES];
+		struct volume it = { .folder = folder };
+		const int is_read = mapping_read(folder, "dm/name", it.name) &&
 				    mapping_read(folder, "dm/uuid", uuid) &&
 				    mapping_read(folder, "dev", it.number);
 
 		is_unknown |= !is_read;
-		if (!is_read || !(is_chosen(choice, name, uuid) || is_its_snapshot(choice, folder)))
+		if (!is_read ||
+		    !(is_chosen(choice, it.name, uuid) || is_its_snapshot(choice, folder)))
 			continue;
 		snprintf(it.node, sizeof it.node, "/dev%s", strrchr(folder, '/'));
 		is_true |= !test || test(&it, context);
@@ -181,7 +188,30 @@ static int is_active(const struct choice *choice)
 
 /* ---- asking LVM ---- */
 
+/* The devices that LVM may read. With none, or too many, it reads all. */
+struct scope {
+	char option[SCOPE_BYTES];
+};
+
+static void scope_add(const char *node, void *context)
+{
+	char *option = ((struct scope *)context)->option;
+	const size_t used = strlen(option);
+
+	for (const char *at = option; (at = strstr(at, node)); at++)
+		if (strchr(",", at[strlen(node)]))
+			return;
+	snprintf(option + used, SCOPE_BYTES - used, "%s%s", used ? "," : "--devices=", node);
+}
+
+/* The last argument of a command, or NULL. */
+static const char *scope_option(const struct scope *scope)
+{
+	return *scope->option && strlen(scope->option) < SCOPE_BYTES - 1 ? scope->option : NULL;
+}
+
 struct group_facts {
+	struct scope scope;   /* in which they were read */
 	char owner[ID_BYTES]; /* its system ID; empty: none */
 	char uuid[UUID_BYTES];
 	int activates_itself, is_guarded, lacks_disk;
@@ -207,25 +237,26 @@ static int namesake_check(const struct keeper *keeper, const struct resource *re
 
 /* LVM prints a line for each physical volume. It is an error if one is another lock's, or a copy of a guarded disk (S12).
  * Of two groups with one name LVM would take this node's, unless they are selected. Then any other group can spoil its exit status. */
-static int group_read(const struct keeper *keeper, const struct resource *resource,
-		      struct group_facts *facts, struct err *err)
+static int group_ask(const struct keeper *keeper, const struct resource *resource,
+		     struct group_facts *facts, struct err *err)
 {
 	char selection[PREFIX_BYTES];
-	const char *argv[] = {
-		"lvm",		 "vgs",
-		"--foreign",	 "--readonly",
-		"--noheadings",	 "--binary",
-		"--separator=,", "--options=systemid,vg_autoactivation,pv_name,vg_uuid",
-		selection,	 NULL
-	};
+	const char *argv[] = { "lvm",
+			       "vgs",
+			       "--foreign",
+			       "--readonly",
+			       "--noheadings",
+			       "--binary",
+			       "--separator=,",
+			       "--options=systemid,vg_autoactivation,pv_name,vg_uuid",
+			       selection,
+			       scope_option(&facts->scope),
+			       NULL };
 	char report[REPORT_BYTES] = "", *rest = report;
 	struct err refusal = { 0 };
 	int status, has_guarded = 0;
 
-	*facts = (struct group_facts){ 0 };
 	snprintf(selection, sizeof selection, "--select=vg_name=\"%s\"", group_name(resource));
-	/* That cache lacks what another node has made a physical volume. pvscan would wait for the locks of all groups. */
-	unlink("/run/lvm/hints");
 	status = keeper_run(argv, report, sizeof report, err);
 	if (!strchr(report, ','))
 		return err_set(err, RC_CONFIG, "see vgs --foreign",
@@ -255,6 +286,20 @@ static int group_read(const struct keeper *keeper, const struct resource *resour
 	if (refusal.rc)
 		*err = refusal;
 	return refusal.rc || has_guarded ? refusal.rc : namesake_check(keeper, resource, err);
+}
+
+static int group_read(const struct keeper *keeper, const struct resource *resource,
+		      struct group_facts *facts, struct err *err)
+{
+	/* That cache lacks what another node has made a physical volume. pvscan would wait for the locks of all groups. */
+	unlink("/run/lvm/hints");
+	*facts = (struct group_facts){ 0 };
+	storage_nodes_each(keeper, scope_add, &facts->scope);
+	if (scope_option(&facts->scope) && group_ask(keeper, resource, facts, err) == 0 &&
+	    !facts->lacks_disk)
+		return 0;
+	*facts = (struct group_facts){ 0 };
+	return group_ask(keeper, resource, facts, err);
 }
 
 static int own_id_read(const struct resource *resource, char id[ID_BYTES], struct err *err)
@@ -353,7 +398,7 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 static int group_own(const struct resource *resource, const struct group_facts *facts,
 		     struct err *err)
 {
-	const char *name = group_name(resource);
+	const char *name = group_name(resource), *scope = scope_option(&facts->scope);
 	char id[ID_BYTES], allowed[ID_BYTES + 32];
 
 	if (own_id_read(resource, id, err) || handover_check(resource, facts, id, err))
@@ -362,7 +407,7 @@ static int group_own(const struct resource *resource, const struct group_facts *
 		 facts->owner[0] ? facts->owner : id);
 	if (strcmp(id, facts->owner) != 0 &&
 	    keeper_run((const char *[]){ "lvm", "vgchange", "--yes", "--config", allowed,
-					 "--systemid", id, name, NULL },
+					 "--systemid", id, name, scope, NULL },
 		       NULL, 0, err))
 		return err->rc;
 	if (!facts->activates_itself)
@@ -370,17 +415,19 @@ static int group_own(const struct resource *resource, const struct group_facts *
 	keeper_say("volume group %s: a boot would activate it; its autoactivation is turned off",
 		   name);
 	return keeper_run((const char *[]){ "lvm", "vgchange", "--setautoactivation", "n", name,
-					    NULL },
+					    scope, NULL },
 			  NULL, 0, err)
 		       ? err->rc
 		       : 0;
 }
 
-static int activation_set(const char *group, const char *option, struct err *err)
+static int activation_set(const char *group, const char *option, const struct scope *scope,
+			  struct err *err)
 {
-	return keeper_run((const char *[]){ "lvm", "vgchange", option, group, NULL }, NULL, 0, err)
-		       ? err->rc
-		       : 0;
+	const char *argv[] = { "lvm", "vgchange", option, group, scope_option(scope), NULL };
+	char count[2]; /* that line would be quoted as the reason of a failure */
+
+	return keeper_run(argv, count, sizeof count, err) ? err->rc : 0;
 }
 
 static int check(const struct keeper *keeper, const struct resource *resource, struct err *err)
@@ -409,7 +456,7 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 		return err_set(err, RC_BUSY, "use vgchange -an, and vgchange --setautoactivation n",
 			       "volume group %s: is active outside its package", resource->name);
 	if (group_own(resource, &facts, err) || storage_mark(keeper, resource, choice.uuid, err) ||
-	    activation_set(choice.group, "-ay", err))
+	    activation_set(choice.group, "-ay", &facts.scope, err))
 		return err->rc;
 	return check(keeper, resource, err);
 }
@@ -454,30 +501,78 @@ void volumes_agent_free(const struct keeper *keeper, const struct resource *agen
 		guarded_free, keeper);
 }
 
-/* A selection waits for the lock of every group. So the name is used, unless it now means another group too (S12). */
-static const char *group_argument(const struct choice *choice, char selection[PREFIX_BYTES])
+/* Of the "slaves" or the "holders" of a volume: returns whether one is of its group. The others are added to `others`, unless NULL. */
+static int neighbours_look(const struct volume *it, const char *side, const struct choice *choice,
+			   struct scope *others)
 {
-	const char *argv[] = { "lvm",	       "vgs",
-			       "--foreign",    "--readonly",
-			       "--noheadings", "--options=vg_uuid",
-			       selection,      NULL };
-	char report[PREFIX_BYTES] = "", uuid[UUID_BYTES], more;
-	struct err ignored;
+	char pattern[PATH_MAX], name[PREFIX_BYTES], uuid[PREFIX_BYTES], number[PREFIX_BYTES];
+	char node[DEVICE_NODE_BYTES];
+	glob_t all = { 0 };
+	int has_own = 0;
 
-	if (!choice->uuid[0])
-		return choice->group;
-	snprintf(selection, PREFIX_BYTES, "--select=vg_name=\"%s\"", choice->group);
-	keeper_run(argv, report, sizeof report, &ignored);
-	if (sscanf(report, "%39s %c", uuid, &more) == 1 && strcmp(uuid, choice->uuid) == 0)
-		return choice->group;
-	snprintf(selection, PREFIX_BYTES, "--select=vg_uuid=\"%s\"", choice->uuid);
-	return selection;
+	snprintf(pattern, sizeof pattern, "%s/%s/*", it->folder, side);
+	glob(pattern, 0, NULL, &all);
+	for (size_t i = 0; i < all.gl_pathc; i++) {
+		const char *folder = all.gl_pathv[i];
+
+		if (mapping_read(folder, "dm/name", name) &&
+		    mapping_read(folder, "dm/uuid", uuid) && is_chosen(choice, name, uuid))
+			has_own = 1;
+		else if (others && mapping_read(folder, "dev", number) &&
+			 device_node(number, node) == 0)
+			scope_add(node, others);
+	}
+	globfree(&all);
+	return has_own;
+}
+
+struct gathering {
+	const struct choice *choice;
+	struct scope *scope;
+};
+
+static int disks_gather(const struct volume *it, const void *context)
+{
+	const struct gathering *into = context;
+
+	return neighbours_look(it, "slaves", into->choice, into->scope);
+}
+
+/* S12: only on these disks is the name sure to mean this group. A selection by UUID would wait for LVM's global lock. */
+static int group_deactivate(const struct choice *choice, struct err *err)
+{
+	struct scope scope = { "" };
+
+	volumes_any(choice, disks_gather, &(struct gathering){ choice, &scope });
+	return scope_option(&scope) ? activation_set(choice->group, "-an", &scope, err) : RC_STATE;
+}
+
+static int is_in_use(const struct volume *it, const void *choice)
+{
+	return !neighbours_look(it, "holders", choice, NULL) && mapping_may_be_open(it->name);
+}
+
+static int volume_remove(const struct volume *it, const void *context)
+{
+	(void)context;
+	return mapping_remove(it->name);
+}
+
+/* For when LVM cannot run, or the group has a new name. All must be idle: a snapshot would miss the writes to its origin. */
+static void idle_group_remove(struct choice choice)
+{
+	if (volumes_any(&choice, is_in_use, &choice))
+		return;
+	keeper_say("volume group %s: its volumes are idle, and are removed without LVM",
+		   choice.group);
+	choice.is_strict = 1;
+	while (volumes_any(&choice, volume_remove, NULL))
+		;
 }
 
 /* The system ID stays, for a group without one is open to all. udev opens a volume for a moment after its unmount. */
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	char selection[PREFIX_BYTES];
 	struct choice choice;
 
 	if (!choice_read(keeper, resource, &choice))
@@ -493,8 +588,10 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 		if (tries > 1)
 			volumes_any(&choice, volume_close, &signal);
 		volumes_lock_free(keeper, choice.group);
-		if (activation_set(group_argument(&choice, selection), "-an", err))
+		if (group_deactivate(&choice, err))
 			clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+		if (tries > 2 && is_active(&choice))
+			idle_group_remove(choice);
 	}
 	storage_unmark(keeper, resource);
 	return 0;

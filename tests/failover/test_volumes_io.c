@@ -18,7 +18,9 @@
 
 #include "failover/keeper/storage.h"
 #include "failover/keeper/taken_io.h"
+#include "host/device.h"
 #include "host/file.h"
+#include "host/mapping.h"
 #include "host/mounts.h"
 
 static const struct resource group = { .kind = RESOURCE_VOLUMES, .name = "holdfast-none" };
@@ -34,7 +36,36 @@ static int is_marked;
 static char mapped_path[32] = "/guarded";
 static const char *mapped_uuid;
 static int is_mounted, is_open, is_swap, lvm_status, is_locked, has_old_hints, is_nothing_guarded;
-static const char *stopped_by = "vg_uuid=\"u-1";
+static int scans;    /* commands that would read every disk */
+static int removals; /* without LVM */
+static int has_new_mark;
+
+void storage_nodes_each(const struct keeper *keeper, void (*found)(const char *node, void *context),
+			void *context)
+{
+	(void)keeper;
+	found("/guarded", context);
+}
+
+int device_node(const char *number, char node[DEVICE_NODE_BYTES])
+{
+	(void)number;
+	snprintf(node, DEVICE_NODE_BYTES, "/guarded");
+	return 0;
+}
+
+int mapping_may_be_open(const char *name)
+{
+	(void)name;
+	return is_swap;
+}
+
+int mapping_remove(const char *name)
+{
+	(void)name;
+	mapped_uuid = NULL;
+	return ++removals;
+}
 
 int unlink(const char *path)
 {
@@ -52,6 +83,8 @@ ssize_t file_read(const char *path, char *text, size_t size)
 {
 	if (strstr(path, "/unreadable"))
 		return -EMFILE;
+	if (strstr(path, "/disk") || !mapped_uuid)
+		return 0;
 	return snprintf(text, size, "%s\n",
 			strstr(path, "uuid") ? mapped_uuid : "holdfast--none-data");
 }
@@ -76,10 +109,13 @@ void mounts_openers_end(const char *number, const char *node, int signal)
 
 int glob(const char *pattern, int flags, int (*failed)(const char *, int), glob_t *found)
 {
-	static char *paths[] = { mapped_path, (char *)"/guarded" };
+	static char *paths[] = { mapped_path, (char *)"/guarded" }, *disk = (char *)"/disk";
 
-	(void)pattern, (void)flags, (void)failed;
+	(void)flags, (void)failed;
 	*found = (glob_t){ .gl_pathc = mapped_uuid ? 2 : 0, .gl_pathv = paths };
+	if (!strstr(pattern, "dm-*"))
+		*found = (glob_t){ .gl_pathc = strstr(pattern, "slaves") != NULL,
+				   .gl_pathv = &disk };
 	return 0;
 }
 
@@ -90,14 +126,22 @@ void globfree(glob_t *found)
 
 int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 {
-	(void)err;
+	size_t last = 0;
+
+	while (argv[last + 1])
+		last++;
+	scans += last > 1 && strcmp(argv[last], "--devices=/guarded") != 0;
+	if (last > 1 && strcmp(argv[2], "-ay") == 0) {
+		assert_true(has_new_mark);
+		mapped_uuid = "LVM-u1";
+	}
+	err->rc = RC_STATE;
 	sleep(lvm_seconds);
 	if (out)
 		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
-	else
-		changes++;
-	if (argv[2] && strcmp(argv[2], "-an") == 0 && strstr(argv[3], stopped_by) && !is_locked &&
-	    !is_mounted && !is_open && !is_swap)
+	changes += strcmp(argv[1], "vgchange") == 0;
+	if (argv[2] && strcmp(argv[2], "-an") == 0 && !lvm_status && !is_locked && !is_mounted &&
+	    !is_open && !is_swap)
 		mapped_uuid = NULL;
 	return lvm_status;
 }
@@ -141,6 +185,7 @@ int storage_mark(const struct keeper *keeper, const struct resource *resource, c
 		 struct err *err)
 {
 	(void)keeper, (void)resource, (void)text, (void)err;
+	has_new_mark = 1;
 	return 0;
 }
 
@@ -222,21 +267,35 @@ static void a_stop_ends_who_uses_a_volume(void **state)
 	assert_non_null(mapped_uuid);
 }
 
-static void a_stop_goes_by_the_name_only_while_that_means_this_group_alone(void **state)
+static void lvm_reads_no_other_disk_unless_the_group_lacks_one(void **state)
 {
-	static const char *const cases[][2] = { { "  u-1\n", "holdfast-none" },
-						{ "  u-2\n", "vg_uuid=\"u-1" },
-						{ "  u-1\n  u-2\n", "vg_uuid=\"u-1" } };
 	struct err err;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-		report = cases[i][0];
-		stopped_by = cases[i][1];
-		mapped_uuid = "LVM-u1";
-		is_marked = is_locked = 1;
-		assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
-	}
+	report = "  b,1,/guarded,u-1\n";
+	mapped_uuid = NULL;
+	scans = 0;
+	assert_int_equal(volumes_driver.start(&nobody, &group, &err), 0);
+	is_marked = is_locked = 1;
+	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
+	assert_int_equal(scans + removals, 0);
+	report = "  a,0,[unknown],u1\n  a,0,/guarded,u1\n";
+	assert_int_equal(volumes_driver.validate(&nobody, &group, &err), 0);
+	assert_int_equal(scans, 1);
+}
+
+static void only_an_idle_group_stops_without_lvm(void **state)
+{
+	struct err err;
+
+	(void)state;
+	mapped_uuid = "LVM-u1";
+	is_marked = is_swap = lvm_status = 1;
+	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), RC_BUSY);
+	assert_int_equal(removals, 0);
+	is_swap = 0;
+	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
+	lvm_status = 0;
 }
 
 static void the_volumes_of_an_agent_are_freed_too(void **state)
@@ -306,7 +365,8 @@ int main(void)
 		cmocka_unit_test(a_group_that_is_active_outside_its_package_is_refused),
 		cmocka_unit_test(a_stop_ends_who_uses_a_volume),
 		cmocka_unit_test(the_volumes_of_an_agent_are_freed_too),
-		cmocka_unit_test(a_stop_goes_by_the_name_only_while_that_means_this_group_alone),
+		cmocka_unit_test(lvm_reads_no_other_disk_unless_the_group_lacks_one),
+		cmocka_unit_test(only_an_idle_group_stops_without_lvm),
 		cmocka_unit_test(
 			a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection),
 		cmocka_unit_test(a_group_that_lacks_a_disk_is_valid_only_for_its_owner),

@@ -117,7 +117,7 @@ def moves(lab):
     pair.a.run("lvm vgs --binary -o systemid,vg_autoactivation shared-data | grep '^ *a  *0$'", within=PATIENCE)
 
 
-@case("a backup of a snapshot does not cost the node; a second group of the name is refused; a volume that is not guarded blocks",
+@case("a backup of a snapshot does not cost the node; a second group of the name is told apart; a volume that is not guarded blocks",
       bound=1500, guests=2)
 def volumes(lab):
     pair = Served(lab, 30, spare_disks=1)
@@ -129,11 +129,10 @@ def volumes(lab):
     a.run("lvm vgcreate --yes --systemid b --devices /dev/vdc shared-data /dev/vdc", within=PATIENCE)
     b.run("lvm pvscan --cache; holdfast package stop db", within=PATIENCE)
     lab.check(not any("has failed" in line.text for line in b.marks), "the stop succeeds")
-    b.run("holdfast-keeper --validate </etc/db.conf 2>&1 | grep 'two of that name'", within=PATIENCE)
-    b.run("""echo 'devices { global_filter = ["r|sda|"] }' >/etc/lvm/lvmlocal.conf
-        holdfast-keeper --validate </etc/db.conf 2>&1 | grep 'not the one on the guarded' &&
-        lvm vgremove shared-data && rm /etc/lvm/lvmlocal.conf""", within=PATIENCE)
+    b.run("sed 's/^package_name db/package_name unguarded/' /etc/db.conf | holdfast-keeper --validate 2>&1 | grep 'two of that name'",
+          within=PATIENCE)
     a.run("holdfast package start --node a db", within=PATIENCE)
+    b.run("lvm vgremove --devices /dev/vdc shared-data", within=PATIENCE)
     pair.check_rows()
     pair.check_b_is_out()
     a.run("lvm vgextend shared-data /dev/vdc && lvm lvcreate -L 8M -n more shared-data /dev/vdc && "
@@ -167,6 +166,27 @@ def upkeep(lab):
           "mount -o ro /dev/shared-data/backup /backup", within=2 * PATIENCE)
     a.run("holdfast package stop db; ! ls /sys/block/sda/holders | grep .", within=PATIENCE)
     lab.check(not any("is blocked" in line.text for line in a.marks), "a mounted snapshot does not block the stop of an agent")
+
+
+@case("S8: a group moves beside its clone, a disk that hangs, and broken settings of LVM", bound=1200, guests=2)
+def neighbours(lab):
+    pair = Served(lab, 30, spare_luns=1, spare_disks=1)
+    a, b = pair.a, pair.b
+    b.run("lvm lvcreate -s -L 8M -n backup shared-data/rows && lvm vgcreate other /dev/vdc && "
+          "dd if=/dev/sda of=/dev/sdb bs=1M count=2 iflag=direct oflag=direct", within=PATIENCE)
+    for guest in (a, b):
+        guest.hang(4)
+        guest.start("dd if=/dev/vdc of=/dev/null iflag=direct bs=64k")  # qemu lets the first read through
+        guest.start("sleep 2; lvm pvs --readonly")
+    a.run("sleep 5; holdfast package move db", within=PATIENCE)
+    pair.check_rows()
+    lab.check(all(guest.run("pidof lvm", check=False).status == 0 for guest in (a, b)), "LVM hangs if it reads all disks")
+    lab.check(not any("without LVM" in line.text for line in b.marks), "LVM has stopped the group")
+    a.put("/etc/lvm/lvmlocal.conf", "devices { filter = [ }\n")
+    a.run("holdfast package stop db && ! ls /sys/block/sda/holders | grep .", within=PATIENCE)
+    a.run("rm /etc/lvm/lvmlocal.conf && holdfast package start --node a db", within=PATIENCE)
+    pair.check_rows()
+    lab.check(not any("has failed" in line.text for line in a.marks + b.marks), "nothing has failed")
 
 
 @case("a disk is known by its identifier: under names that no node sees together, and as /dev/sgN",
