@@ -385,13 +385,30 @@ static struct {
 	const char *hash;
 	char former[32];
 	int is_overtaken;
+	struct admin *admin;
+	nodes_t members; /* that have not left since */
 } awaited;
+
+/* The change may have been committed by dropping a member. Or one halts meanwhile. */
+static void members_look(void)
+{
+	json_t *status = admin_status(awaited.admin, 0);
+
+	FOR_EACH_NODE (n, member_is_true(status, "quorate") ? awaited.members : 0)
+		if (!member_has(status, "members", awaited.admin->names[n]))
+			awaited.members &= (nodes_t)~node_bit(n);
+	json_decref(status);
+}
 
 static int is_in_force(const json_t *status, const void *context)
 {
 	const json_t *config = json_object_get(status, "config");
+	const unsigned node = *(const unsigned *)context;
 
-	(void)context;
+	if (node != awaited.admin->self && member_is(status, "state", "halted")) {
+		members_look();
+		return !nodes_have(awaited.members, node);
+	}
 	if (!member_is_true(config, "in_force") || member_is_true(config, "log_differs") ||
 	    !member_is_true(status, "quorate"))
 		return 0;
@@ -422,7 +439,7 @@ static void arbiters_await(struct admin *admin, unsigned node)
 
 static int node_await(struct admin *admin, unsigned node)
 {
-	if (admin_await(admin, node, "put the configuration in force", is_in_force, NULL))
+	if (admin_await(admin, node, "put the configuration in force", is_in_force, &node))
 		return admin->err.rc;
 	if (awaited.is_overtaken)
 		return ADMIN_FAIL(admin, RC_STATE, "see cmgetconf",
@@ -433,21 +450,17 @@ static int node_await(struct admin *admin, unsigned node)
 
 int check_await(struct admin *admin, const char *hash, nodes_t *members)
 {
-	json_t *status;
-
+	awaited.admin = admin;
+	awaited.members = *members;
 	awaited.hash = hash;
 	snprintf(awaited.former, sizeof awaited.former, "%s",
 		 member_text(json_object_get(admin->status, "config"), "hash"));
 	if (node_await(admin, admin->self))
 		return admin->err.rc;
-	/* The change may have been committed by dropping a member. */
-	status = admin_status(admin, 0);
-	FOR_EACH_NODE (n, status ? *members : 0)
-		if (!member_has(status, "members", admin->names[n]))
-			*members &= (nodes_t)~node_bit(n);
-	json_decref(status);
-	FOR_EACH_NODE (n, *members & ~node_bit(admin->self))
+	members_look();
+	FOR_EACH_NODE (n, awaited.members & ~node_bit(admin->self))
 		if (node_await(admin, n))
 			return admin->err.rc;
+	*members = awaited.members;
 	return 0;
 }
