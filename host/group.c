@@ -37,6 +37,7 @@
 #define NOTE "user.holdfast.lock"
 #define NOTE_DOOM "user.holdfast.doom"
 #define NOTE_RECALL "user.holdfast.recall"
+#define NOTE_EXCUSE "user.holdfast.excuse"
 #define NOTE_PATH "user.holdfast.v2"
 
 enum {
@@ -228,16 +229,39 @@ void group_recall_forbid(const char *name)
 	note_remove(name, NOTE_RECALL);
 }
 
-int group_recall(const char *name, const char *why)
+/* The note goes to this group, or to one around it, if a keeper watches that. Returns whether it was set. */
+static int keeper_tell(const char *name, const char *key, const char *text, int flags)
 {
-	char outer[GROUP_NAME_BYTES];
+	char outer[GROUP_NAME_BYTES], word[16];
 
 	for (size_t end = NAME_LENGTH; end <= strlen(name); end += strlen(INNER) + NAME_LENGTH) {
 		snprintf(outer, sizeof outer, "%.*s", (int)end, name);
-		if (note_set(outer, NOTE_RECALL, why, XATTR_REPLACE) == 0)
-			return 1;
+		if (note_get(outer, NOTE_RECALL, word, sizeof word) == 0)
+			return note_set(outer, key, text, flags) == 0;
 	}
 	return 0;
+}
+
+void group_excuse(void)
+{
+	char inner[GROUP_NAME_BYTES];
+	struct err ignored;
+
+	if (group_is_inside(0) && group_begin(&ignored) == 0 &&
+	    group_name_new(inner, &ignored) == 0)
+		keeper_tell(inner, NOTE_EXCUSE, "lock", 0);
+}
+
+int group_is_excused(const char *name)
+{
+	char word[16];
+
+	return note_get(name, NOTE_EXCUSE, word, sizeof word) == 0;
+}
+
+int group_recall(const char *name, const char *why)
+{
+	return keeper_tell(name, NOTE_RECALL, why, XATTR_REPLACE);
 }
 
 int group_is_recalled(const char *name, const char *why)

@@ -44,8 +44,8 @@ enum {
 
 enum phase {
 	PHASE_WAIT,   /* for the lock */
-	PHASE_RUN,    /* the command runs */
-	PHASE_END,    /* it was asked to end, or has left something behind; killed at kill_at */
+	PHASE_RUN,    /* the command runs, or until kill_at what it has left behind */
+	PHASE_END,    /* it was asked to end; killed at kill_at */
 	PHASE_KILL,   /* it is being killed */
 	PHASE_UNLOCK, /* nothing of it is left; lockd was told */
 	PHASE_OVER,
@@ -58,9 +58,11 @@ struct run {
 	struct rpc_client *client;
 	json_t *status; /* of lockd; the names of the data disks point into it */
 	int signals, linked;
-	int is_back;	/* lockd was asked to go on, and has not said yes yet */
-	int is_orderly; /* the command has succeeded by itself, and left no process */
-	int is_package; /* the log has one of this name */
+	int is_back;	  /* lockd was asked to go on, and has not said yes yet */
+	int is_orderly;	  /* the command has succeeded by itself, and left no process */
+	int is_package;	  /* the log has one of this name */
+	int is_signalled; /* all of the command has had its SIGTERM */
+	int64_t grace_ms; /* HOLDFAST_LOCK_GRACE_MS; 0: not given */
 	enum phase phase;
 	json_int_t lock_id, unlock_id;
 	json_int_t epoch; /* of the term; 0: it rests on no view */
@@ -90,17 +92,31 @@ static mono_t lease_end_less(const struct run *run, int64_t ms)
 	return mono_add_ms(run->lease_until, -ms);
 }
 
-/* End the command. `status` says why; 0: its first process has ended by itself. */
+/* Only once: many a daemon takes a second signal for "do not save". */
+static void run_signal(struct run *run)
+{
+	if (!run->is_signalled)
+		lock_command_end(&run->command);
+	run->is_signalled = 1;
+}
+
+/* End the command. `status` says why. */
 static void run_end(struct run *run, int status, mono_t kill_at)
 {
 	if (run->phase != PHASE_RUN)
 		return;
-	if (!run->exit)
+	if (!run->exit && !run->command.has_ended)
 		run->exit = status;
 	/* Fix the moment of the kill now. Once the lock is lost, a late renewal must not delay it. */
-	run->kill_at = status ? mono_min(kill_at, lease_end_less(run, run->kill_left_ms)) : kill_at;
+	run->kill_at = mono_min(run->kill_at,
+				mono_min(kill_at, lease_end_less(run, run->kill_left_ms)));
 	run->phase = PHASE_END;
-	lock_command_end(&run->command);
+	run_signal(run);
+}
+
+static int is_ending(const struct run *run)
+{
+	return run->phase == PHASE_END || (run->phase == PHASE_RUN && run->command.has_ended);
 }
 
 /* The keeper of a package around this process must not take the end of the command for a failure. */
@@ -356,6 +372,9 @@ static void signal_take(struct run *run, int number)
 		if (run->phase == PHASE_WAIT) {
 			run->exit = LOCK_EXIT_SIGNAL + number;
 			run->phase = PHASE_OVER;
+		} else if (run->phase < PHASE_UNLOCK && number == SIGTERM && run->grace_ms) {
+			run->is_signalled &= is_ending(run);
+			run_signal(run);
 		} else if (run->phase < PHASE_UNLOCK) {
 			lock_command_forward(&run->command, number);
 		}
@@ -374,15 +393,16 @@ static void command_look(struct run *run)
 {
 	if (lock_command_look(&run->command))
 		lock_run_say(run->cli, "a command that holds a lock is not suspended");
-	if (!run->command.has_ended || run->phase > PHASE_RUN)
+	if (!run->command.has_ended || run->phase > PHASE_RUN || !mono_is_never(run->kill_at))
 		return;
 	if (run->phase == PHASE_WAIT) {
 		run->exit = LOCK_EXIT_FAILED;
 		run->phase = PHASE_OVER;
+		return;
 	}
-	run->is_orderly = run->phase == PHASE_RUN && run->command.status == 0 &&
-			  lock_command_is_gone(&run->command);
-	run_end(run, 0, mono_add_ms(clock_now(), GRACE_MS));
+	run->is_orderly = run->command.status == 0 && lock_command_is_gone(&run->command);
+	run->kill_at = mono_add_ms(clock_now(), run->grace_ms ?: GRACE_MS);
+	run_signal(run);
 }
 
 static int signals_begin(struct run *run, struct err *err)
@@ -531,7 +551,7 @@ static void run_look(struct run *run)
 	}
 	if (run->phase == PHASE_RUN && !run->linked && mono_reached(now, run->again_at))
 		resume(run);
-	if (run->phase == PHASE_END) {
+	if (is_ending(run)) {
 		if (lock_command_is_gone(&run->command))
 			unlock(run);
 		else if (mono_reached(now, mono_min(run->kill_at,
@@ -555,7 +575,7 @@ static int wait_ms(const struct run *run)
 	mono_t until = MONO_NEVER;
 	int64_t left;
 
-	if (run->phase == PHASE_END || run->phase == PHASE_KILL)
+	if (is_ending(run) || run->phase == PHASE_KILL)
 		return LOOK_MS;
 	if (run->phase == PHASE_WAIT)
 		until = run->again_at;
@@ -635,6 +655,7 @@ int lock_run_command(struct cli *cli)
 	struct run run = {
 		.cli = cli,
 		.signals = -1,
+		.grace_ms = (uint32_t)strtoul(getenv("HOLDFAST_LOCK_GRACE_MS") ?: "", NULL, 10),
 		.lease_until = MONO_NEVER,
 		.kill_at = MONO_NEVER,
 		.wait_until = MONO_NEVER,
@@ -663,6 +684,8 @@ int lock_run_command(struct cli *cli)
 			lock_command_abandon(&run.command);
 		status = run.exit ? run.exit : run.command.status;
 	}
+	if (run.exit || !run.command.is_begun)
+		group_excuse();
 	rpc_client_close(run.client);
 	json_decref(run.status);
 	if (run.signals >= 0)

@@ -455,7 +455,7 @@ json_t *clusterd_awaited(void)
 /* `holdfast lock run` asks while there is no lockd. */
 static void lease_run(struct clusterd *daemon, struct rpc_call *call)
 {
-	const char *why = stop_reason(daemon);
+	const char *why = must_stop(daemon) ? stop_reason(daemon) : NULL;
 	struct err err;
 
 	if (!why && (!lease_is_attached(daemon, DEPENDANT) ||

@@ -344,6 +344,8 @@ static int call_prepare(const struct keeper *keeper, const struct keeper_core *c
 	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
 	    (is_program(resource) && program_environment(keeper, err)))
 		return err->rc ?: RC_INTERNAL;
+	if (is_program(resource) && it->call == CALL_START)
+		environment_set("HOLDFAST_LOCK_GRACE_MS", "%u", keep_drain_ms(core, item));
 	/* S11: writes by io_uring could outlast the group. */
 	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
 		confine_late_writes();

@@ -134,12 +134,12 @@ void keep_act(struct keeper_core *core, enum keep_act act, unsigned item)
 	core->lock = LOCK_PENDING;
 }
 
-static uint32_t drain_ms(const struct keeper_core *core, unsigned item)
+uint32_t keep_drain_ms(const struct keeper_core *core, unsigned item)
 {
 	enum { UNLIMITED_MS = 90000 };
-	const uint32_t ms = keep_kind(core, item) == RESOURCE_AGENT
-				    ? keep_resource(core, item)->halt_ms
-				    : core->package->halt_ms;
+	const uint32_t ms = kind_is_script(keep_kind(core, item))
+				    ? core->package->halt_ms
+				    : keep_resource(core, item)->halt_ms;
 
 	return ms == UINT32_MAX ? UNLIMITED_MS : ms;
 }
@@ -148,7 +148,7 @@ static uint32_t drain_ms(const struct keeper_core *core, unsigned item)
 static mono_t script_kill_deadline(const struct keeper_core *core, unsigned item)
 {
 	const mono_t least = keep_after(core, KEEP_KILL_MS);
-	const mono_t most = mono_min(keep_after(core, drain_ms(core, item)),
+	const mono_t most = mono_min(keep_after(core, keep_drain_ms(core, item)),
 				     mono_min(core->run.halt_until, core->revoke_at));
 
 	if (core->lock == LOCK_LOST && (!core->is_guarded || core->run.is_unreserved))
@@ -164,7 +164,7 @@ static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum 
 	int64_t looks_ms;
 
 	if (call == CALL_DRAIN)
-		return keep_after(core, drain_ms(core, item));
+		return keep_after(core, keep_drain_ms(core, item));
 	if (call == CALL_CLEAR || (call == CALL_KILL && kind == RESOURCE_SERVICE))
 		return keep_after(core, KEEP_KILL_MS);
 	if (kind_is_script(kind) && call == CALL_KILL)
@@ -631,6 +631,7 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	core->knows_all = event->kind == KEEP_TIME;
 	core->now = event->now;
 	core->is_frozen = event->is_frozen;
+	core->has_missed_lock |= event->has_missed_lock;
 	core->wake = MONO_NEVER;
 	core->doing[0] = '\0';
 	core->out = out;

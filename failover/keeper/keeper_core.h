@@ -164,6 +164,7 @@ struct keep_event {
 	/* With KEEP_ORDER and KEEP_DONE, for each item: an agent with processes in its control group. */
 	unsigned char has_processes[KEEP_ITEMS];
 	unsigned char lapses[KEEP_ITEMS]; /* in every event: enum keep_lapse */
+	int has_missed_lock; /* with KEEP_DIED and KEEP_DONE: a `lock run` in this copy has, at some time */
 	int is_frozen; /* in every event: there is no lease, and by NO_QUORUM_POLICY no halt follows */
 	unsigned char has_written
 		[KEEP_ITEMS]; /* likewise: the disk that it stops, since the last event */
@@ -202,10 +203,11 @@ struct keeper_core {
 	struct keep_order order;
 	enum keep_lock lock;
 	enum keep_act asked; /* of the lock, last */
-	int is_doomed;	     /* as in the last KEEP_LOCK */
-	int is_frozen;	     /* as in the last event */
-	int knows_all;	     /* the event is KEEP_TIME, which follows all results */
-	int is_counting;     /* the time, against run_script_timeout */
+	int has_missed_lock;
+	int is_doomed;	 /* as in the last KEEP_LOCK */
+	int is_frozen;	 /* as in the last event */
+	int knows_all;	 /* the event is KEEP_TIME, which follows all results */
+	int is_counting; /* the time, against run_script_timeout */
 	mono_t now, wake, again_at, asked_until, rough_at, revoke_at;
 	char doing[KEEP_TEXT_BYTES], lock_why[KEEP_TEXT_BYTES], detach_why[KEEP_TEXT_BYTES];
 	char restart_why[KEEP_TEXT_BYTES];
@@ -234,5 +236,8 @@ void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES]);
 const char *keep_name(const struct keeper_core *core, unsigned item, char text[KEEP_TEXT_BYTES]);
 const char *keep_kind_word(enum resource_kind kind);
 const char *keep_call_word(enum keep_call call);
+
+/* How long the processes that a program has left may take to end. */
+uint32_t keep_drain_ms(const struct keeper_core *core, unsigned item);
 
 #endif

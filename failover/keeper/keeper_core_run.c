@@ -28,9 +28,10 @@ void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, co
 		return;
 	}
 	core->run.phase = COPY_FAILING;
-	/* What an attach finds has happened while nobody watched, perhaps by the admin's hand. */
+	/* What an attach finds has happened while nobody watched, perhaps by the admin's hand.
+	 * S8: nor is a node reset for the lack of a lock. */
 	core->run.fails_fast = item && keep_resource(core, item)->fails_fast &&
-			       !core->run.is_attaching;
+			       !core->run.is_attaching && !core->has_missed_lock;
 }
 
 /* S12: an agent or a unit may be a mount. So all that follows it is down while it restarts. */

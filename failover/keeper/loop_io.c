@@ -270,6 +270,7 @@ static void step_after_end(struct keep_event event)
 {
 	if (hold_has_news())
 		step(lock_event());
+	event.has_missed_lock = group_is_excused(keeper->group);
 	step(event);
 }
 

@@ -100,8 +100,7 @@ int lock_run_is_alone(const struct lock_run *run)
 
 int lock_run_is_of(const struct lock_run *run, pid_t leader, pid_t client)
 {
-	return run->leader.pid == leader && run->client.pid == client &&
-	       known_lives(&run->leader) && known_lives(&run->client);
+	return run->leader.pid == leader && run->client.pid == client && known_lives(&run->client);
 }
 
 /* ---- the note ---- */

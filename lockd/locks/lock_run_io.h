@@ -78,7 +78,7 @@ void lock_run_disown(struct lock_run *run);
 /* Has its `lock run` ended? Of a package: was its control group removed? */
 int lock_run_is_alone(const struct lock_run *run);
 
-/* Is `leader` the first process of this run, and `client` its parent? */
+/* Is `leader` the first process of this run, and `client` its parent? The first may have ended. */
 int lock_run_is_of(const struct lock_run *run, pid_t leader, pid_t client);
 
 /* S11: the empty group is not the end of a package. Its units and its last stops run outside. So its processes are killed like

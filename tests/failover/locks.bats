@@ -80,3 +80,44 @@ fast_add() {
 	eventually grep -E 'db is (halted|failing)' db.log
 	run ! grep failing db.log
 }
+
+@test "S8: a service that cannot have its lock does not fail fast" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db --node b --node a --set service_fail_fast_enabled=yes -- \
+		sh -c "until [ -e $PWD/go ]; do sleep 0.1; done; exec $HOLDFAST_BIN/holdfast lock run job -- sleep 900"
+	eventually on a holdfast lock run job -- true
+	nodes signal TERM b lockd
+	eventually on b sh -c '! pidof lockd'
+	touch go
+	logged a 'package db runs on a'
+	run ! grep -E 'gives-up|resets itself' "$NODES/log"
+}
+
+@test "a daemon behind wrappers and a lock keeps its time in a halt of the node, while lockd restarts" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	# Its save outlasts the time that runuser gives, and that of a plain "lock run". A second signal would end it.
+	echo "trap 'trap - TERM; touch $PWD/saving; sleep 6; touch $PWD/saved; exit' TERM; touch $PWD/got; sleep 900 & wait" >daemon
+	fast_add db job "runuser -u root -- sh $PWD/daemon; echo over"
+	eventually test -e got
+	on b cmhaltnode -f 3>&- &
+	halt=$!
+	eventually test -e saving
+	nodes restart b lockd
+	wait $halt
+	[ -e saved ]
+	run ! grep 'ends with the lease' db.log
+}
+
+@test "an apply does not wait for a node that has halted meanwhile" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db --node b -- sh -c "trap 'touch $PWD/saving' TERM; until [ -e $PWD/go ]; do sleep 0.1; done"
+	truncate -s 1M more.disk
+	sed "1a GUARDED_DISK more $PWD/more.disk" "$NODES/cluster.conf" | install -m 600 /dev/stdin new.conf
+	on b cmhaltnode -f 3>&- &
+	eventually test -e saving
+	on a cmapplyconf -f --timeout 90 -C "$PWD/new.conf" &>said 3>&- &
+	eventually grep 'waiting for b' said
+	touch go
+	wait $!
+	grep 'in force on a\.' said
+}

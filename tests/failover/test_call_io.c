@@ -110,6 +110,17 @@ unsigned program_needs(const struct keeper *of, const struct resource *resource)
 	return 0;
 }
 
+uint32_t keep_drain_ms(const struct keeper_core *of, unsigned item)
+{
+	(void)of, (void)item;
+	return 0;
+}
+
+void environment_set(const char *name, const char *fmt, ...)
+{
+	(void)name, (void)fmt;
+}
+
 int program_environment(const struct keeper *of, struct err *err)
 {
 	(void)of;
