@@ -96,6 +96,15 @@ is_untold() { ! is_told; }
 	run ! on a holdfast package start job
 	[[ $output == *'cannot be locked'* ]]
 	on a rm "$record"
+	# A start waits for the look that has the record.
+	on a setsid -f flock "$record" sh -c ': >held; while [ -e held ]; do sleep 0.1; done' &>/dev/null 3>&-
+	eventually test -e held
+	on a holdfast package start --node a job 3>&- &
+	eventually on a grep -e "-> FLOCK .*:$(on a stat -c %i "$record") " /proc/locks
+	lacks a job
+	rm held
+	wait $!
+	on a holdfast package stop job
 	on a holdfast package remove --yes job
 	flag_add other
 	nodes power off a
