@@ -67,5 +67,12 @@ int mapping_may_be_open(const char *name)
 
 int mapping_remove(const char *name)
 {
-	return command_give(DM_DEV_REMOVE, name, &(struct dm_ioctl){ 0 });
+	char node[DM_NAME_LEN + 16];
+
+	if (!command_give(DM_DEV_REMOVE, name, &(struct dm_ioctl){ 0 }))
+		return 0;
+	/* Without udev it would stay, and lead to the next device of that number. */
+	snprintf(node, sizeof node, "/dev/mapper/%s", name);
+	unlink(node);
+	return 1;
 }

@@ -183,7 +183,7 @@ def neighbours(lab):
     lab.check(all(guest.run("pidof lvm", check=False).status == 0 for guest in (a, b)), "LVM hangs if it reads all disks")
     lab.check(not any("without LVM" in line.text for line in b.marks), "LVM has stopped the group")
     a.put("/etc/lvm/lvmlocal.conf", "devices { filter = [ }\n")
-    a.run("holdfast package stop db && ! ls /sys/block/sda/holders | grep .", within=PATIENCE)
+    a.run("holdfast package stop db && [ ! -e /dev/shared-data/rows ] && ! ls /sys/block/sda/holders | grep .", within=PATIENCE)
     a.run("rm /etc/lvm/lvmlocal.conf && holdfast package start --node a db", within=PATIENCE)
     pair.check_rows()
     lab.check(not any("has failed" in line.text for line in a.marks + b.marks), "nothing has failed")
