@@ -108,7 +108,7 @@ void group_recall_forbid(const char *name);
 int group_recall(const char *name, const char *why);
 int group_is_recalled(const char *name, const char *why);
 
-/* Tell the package around this process, if any, that a lock was refused or lost. It needs no group_begin(). */
+/* Tell the package around this process, if any, that it depends on a lock. It needs no group_begin(). */
 void group_excuse(void);
 int group_is_excused(const char *name);
 

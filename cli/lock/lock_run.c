@@ -35,6 +35,8 @@
 enum {
 	CONNECT_MS = 5000,
 	UNLOCK_MS = 10000,
+	HALT_UNLOCK_MS =
+		250, /* S8: no halt waits long for a lock disk; the keeper waits for the devices */
 	AGAIN_MS = 250,	     /* how often a node that is not active yet is asked */
 	LOOK_MS = 50,	     /* how often an ending command is looked at */
 	GRACE_MS = 3000,     /* for what a command has left behind when it has ended by itself */
@@ -61,6 +63,7 @@ struct run {
 	int is_back;	  /* lockd was asked to go on, and has not said yes yet */
 	int is_orderly;	  /* the command has succeeded by itself, and left no process */
 	int is_package;	  /* the log has one of this name */
+	int is_halted;	  /* by the keeper of a package */
 	int is_signalled; /* all of the command has had its SIGTERM */
 	int64_t grace_ms; /* HOLDFAST_LOCK_GRACE_MS; 0: not given */
 	enum phase phase;
@@ -372,8 +375,10 @@ static void signal_take(struct run *run, int number)
 		if (run->phase == PHASE_WAIT) {
 			run->exit = LOCK_EXIT_SIGNAL + number;
 			run->phase = PHASE_OVER;
-		} else if (run->phase < PHASE_UNLOCK && number == SIGTERM && run->grace_ms) {
-			run->is_signalled &= is_ending(run);
+		} else if (number == SIGTERM && run->grace_ms) {
+			run->is_halted = 1;
+			run->give_up = mono_add_ms(clock_now(), HALT_UNLOCK_MS);
+			run->is_signalled &= run->phase != PHASE_RUN || run->command.has_ended;
 			run_signal(run);
 		} else if (run->phase < PHASE_UNLOCK) {
 			lock_command_forward(&run->command, number);
@@ -474,7 +479,7 @@ static void unlock(struct run *run)
 			   &run->unlock_id, &err)) {
 		link_lost(run, err.text);
 	}
-	run->give_up = mono_add_ms(clock_now(), UNLOCK_MS);
+	run->give_up = mono_add_ms(clock_now(), run->is_halted ? HALT_UNLOCK_MS : UNLOCK_MS);
 }
 
 static int reconnect(struct run *run, struct err *err)
@@ -675,6 +680,7 @@ int lock_run_command(struct cli *cli)
 		return CLI_EXIT_USAGE;
 	if (lock_run_given.wait_ms != UINT32_MAX)
 		run.wait_until = mono_add_ms(clock_now(), lock_run_given.wait_ms);
+	group_excuse();
 	status = run_begin(&run, &err);
 	if (status) {
 		cli_fail(cli, &err);
@@ -684,8 +690,6 @@ int lock_run_command(struct cli *cli)
 			lock_command_abandon(&run.command);
 		status = run.exit ? run.exit : run.command.status;
 	}
-	if (run.exit || !run.command.is_begun)
-		group_excuse();
 	rpc_client_close(run.client);
 	json_decref(run.status);
 	if (run.signals >= 0)

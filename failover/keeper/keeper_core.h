@@ -115,7 +115,7 @@ struct keep_run {
 	unsigned
 		cycles; /* a cycle is the restart of an agent or a unit, with all that follows it */
 	int is_cycling;
-	int is_spared; /* its failure came in maintenance */
+	int is_spared; /* its failure came in maintenance, or with a lock inside */
 };
 
 /* As in struct keeper_order. */
@@ -164,7 +164,7 @@ struct keep_event {
 	/* With KEEP_ORDER and KEEP_DONE, for each item: an agent with processes in its control group. */
 	unsigned char has_processes[KEEP_ITEMS];
 	unsigned char lapses[KEEP_ITEMS]; /* in every event: enum keep_lapse */
-	int has_missed_lock; /* with KEEP_DIED and KEEP_DONE: a `lock run` in this copy has, at some time */
+	int has_inner_lock;		  /* in every event: a `lock run` has begun in this copy */
 	int is_frozen; /* in every event: there is no lease, and by NO_QUORUM_POLICY no halt follows */
 	unsigned char has_written
 		[KEEP_ITEMS]; /* likewise: the disk that it stops, since the last event */
@@ -203,7 +203,7 @@ struct keeper_core {
 	struct keep_order order;
 	enum keep_lock lock;
 	enum keep_act asked; /* of the lock, last */
-	int has_missed_lock;
+	int has_inner_lock;
 	int is_doomed;	 /* as in the last KEEP_LOCK */
 	int is_frozen;	 /* as in the last event */
 	int knows_all;	 /* the event is KEEP_TIME, which follows all results */

@@ -21,17 +21,17 @@ void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, co
 	if (!is_alive(core))
 		return;
 	core->run.failure = failure;
-	core->run.is_spared = core->order.is_maintained;
+	/* S8: nobody can tell whether the lack of that lock was the cause. */
+	core->run.is_spared = core->order.is_maintained || core->has_inner_lock;
 	keep_word(core->run.why, "%s", why);
 	if (failure != FAILURE_SERVICE && failure != FAILURE_NETWORK) {
 		keep_halt_begin(core);
 		return;
 	}
 	core->run.phase = COPY_FAILING;
-	/* What an attach finds has happened while nobody watched, perhaps by the admin's hand.
-	 * S8: nor is a node reset for the lack of a lock. */
+	/* What an attach finds has happened while nobody watched, perhaps by the admin's hand. */
 	core->run.fails_fast = item && keep_resource(core, item)->fails_fast &&
-			       !core->run.is_attaching && !core->has_missed_lock;
+			       !core->run.is_attaching;
 }
 
 /* S12: an agent or a unit may be a mount. So all that follows it is down while it restarts. */

@@ -224,6 +224,9 @@ static void step(struct keep_event event)
 	int has_event = 1;
 
 	has_news = 1;
+	event.has_inner_lock = group_is_excused(keeper->group);
+	if (event.has_inner_lock && !core->has_inner_lock)
+		keeper_say("it uses \"holdfast lock run\", so it does not fail fast");
 	processes_look(&event);
 	lapses_look(&event);
 	for (unsigned i = 1; i <= core->count; i++)
@@ -270,7 +273,6 @@ static void step_after_end(struct keep_event event)
 {
 	if (hold_has_news())
 		step(lock_event());
-	event.has_missed_lock = group_is_excused(keeper->group);
 	step(event);
 }
 

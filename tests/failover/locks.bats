@@ -95,7 +95,7 @@ fast_add() {
 
 @test "a daemon behind wrappers and a lock keeps its time in a halt of the node, while lockd restarts" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	# Its save outlasts the time that runuser gives, and that of a plain "lock run". A second signal would end it.
+	# Its save outlasts the time that runuser gives, and that of a plain "lock run".
 	echo "trap 'trap - TERM; touch $PWD/saving; sleep 6; touch $PWD/saved; exit' TERM; touch $PWD/got; sleep 900 & wait" >daemon
 	fast_add db job "runuser -u root -- sh $PWD/daemon; echo over"
 	eventually test -e got
@@ -105,6 +105,7 @@ fast_add() {
 	nodes restart b lockd
 	wait $halt
 	[ -e saved ]
+	grep 'lockd is back' db.log
 	run ! grep 'ends with the lease' db.log
 }
 
@@ -120,4 +121,17 @@ fast_add() {
 	touch go
 	wait $!
 	grep 'in force on a\.' said
+}
+
+@test "S8: without the lock disk a service under a lock stops, and its next start costs no node" {
+	cluster 2 --packages --lock tgtd --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	# A plain "lock run" waits ten seconds for its release.
+	on a holdfast package add db --node b --set node_fail_fast_enabled=yes --set halt_script_timeout=9 \
+		--set "service_ready_cmd=rm $PWD/got" -- \
+		sh -c "[ ! -e $PWD/away ] || set -- --wait 1; exec $HOLDFAST_BIN/holdfast lock run \$* job -- sh -c 'touch $PWD/got; exec sleep 900'"
+	nodes away lock
+	touch away
+	on a holdfast package stop db
+	run ! on a holdfast package start db
+	run ! grep -E 'gives-up|resets itself' "$NODES/log"
 }
