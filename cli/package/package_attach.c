@@ -26,6 +26,30 @@ static int is_attached(struct admin *admin, nodes_t nodes, json_t *seen)
 	return is_done;
 }
 
+/* No wait helps a copy that an earlier boot has run. */
+static int unseen_check(struct admin *admin, nodes_t nodes)
+{
+	struct err ignored;
+	json_auto_t *survey = packages_survey(admin->status, NULL, &ignored);
+	char next[sizeof admin->err.next];
+	json_t *package;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey, "packages"), i, package) {
+		FOR_EACH_NODE (n, nodes) {
+			const char *name = member_text(package, "name"), *node = admin->names[n];
+
+			if (!member_is_true(member_named(package, "nodes", node), "unseen"))
+				continue;
+			snprintf(next, sizeof next, "see holdfast package forget %s %s", name,
+				 node);
+			return ADMIN_FAIL(admin, RC_STATE, next,
+					  "package %s: %s has come back without it", name, node);
+		}
+	}
+	return 0;
+}
+
 static int nodes_attach(struct admin *admin, nodes_t nodes, json_t *seen)
 {
 	mono_t deadline;
@@ -38,6 +62,8 @@ static int nodes_attach(struct admin *admin, nodes_t nodes, json_t *seen)
 	deadline = mono_min(admin_deadline(admin), mono_add_ms(clock_now(), BEGIN_MS));
 	while (admin_ask_all(admin, nodes, "package-attach", &done) ||
 	       !is_attached(admin, nodes, seen)) {
+		if (unseen_check(admin, nodes))
+			return admin->err.rc;
 		if (mono_reached(clock_now(), deadline))
 			return ADMIN_FAIL(
 				admin, RC_TIMEOUT,

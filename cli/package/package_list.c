@@ -75,8 +75,9 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		return text;
 	}
 	if (unseen) {
-		snprintf(text, size, "%s has come back without it; see holdfast package forget",
-			 unseen);
+		snprintf(text, size,
+			 "%s has come back without it; see holdfast package forget %s %s", unseen,
+			 member_text(package, "name"), unseen);
 		return text;
 	}
 	if (member_text(package, "by_hand")[0]) {

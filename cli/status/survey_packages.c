@@ -21,7 +21,7 @@ static void tell(struct survey *survey, const json_t *package, const char *cause
 static void copy_look(struct survey *survey, const json_t *package, const json_t *copy)
 {
 	const char *node = member_text(copy, "name");
-	char cause[160], command[160];
+	char cause[160], command[256];
 
 	if (member_is(copy, "state", "blocked")) {
 		snprintf(cause, sizeof cause, "it could not be stopped on %s", node);
@@ -42,15 +42,18 @@ static void copy_look(struct survey *survey, const json_t *package, const json_t
 	} else if (member_is_true(copy, "unseen")) {
 		snprintf(cause, sizeof cause, "an earlier boot of %s ran it without the cluster",
 			 node);
-		tell(survey, package, cause, "it starts nowhere",
-		     "if that machine has rebooted or is off: holdfast package forget");
+		snprintf(command, sizeof command,
+			 "if that machine has rebooted or is off: holdfast package forget %s %s",
+			 member_text(package, "name"), node);
+		survey_find(survey, SURVEY_DEGRADED, "it starts nowhere", command, "%s", cause);
 	} else if (member_is(package, "by_hand", node)) {
 		snprintf(cause, sizeof cause, "it runs by hand on %s", node);
 		tell(survey, package, cause, "it does not fail over",
 		     "with quorum: holdfast package give-back");
 	} else if (member_is(copy, "state", "detached")) {
 		survey_find(survey, SURVEY_DEGRADED, "it does not fail over",
-			    "on that node: holdfast package attach, or give-back",
+			    "on that node: holdfast package attach, or give-back; if it is off, "
+			    "see holdfast package forget",
 			    "it runs on %s without the cluster", node);
 	} else if (member_count(package, "on") && !member_is_true(copy, "switching") &&
 		   member_number(copy, "failures")) {
