@@ -115,7 +115,7 @@ struct keep_run {
 	unsigned
 		cycles; /* a cycle is the restart of an agent or a unit, with all that follows it */
 	int is_cycling;
-	int is_spared; /* its failure came in maintenance, or with a lock inside */
+	int is_spared; /* its failure came in maintenance */
 };
 
 /* As in struct keeper_order. */

@@ -21,8 +21,7 @@ void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, co
 	if (!is_alive(core))
 		return;
 	core->run.failure = failure;
-	/* S8: nobody can tell whether the lack of that lock was the cause. */
-	core->run.is_spared = core->order.is_maintained || core->has_inner_lock;
+	core->run.is_spared = core->order.is_maintained;
 	keep_word(core->run.why, "%s", why);
 	if (failure != FAILURE_SERVICE && failure != FAILURE_NETWORK) {
 		keep_halt_begin(core);

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # locks.bats - packages beside a lockd that is full, or away.
+# shellcheck disable=SC2016
 
 bats_require_minimum_version 1.5.0
 load ../cluster/nodes
@@ -134,4 +135,16 @@ fast_add() {
 	on a holdfast package stop db
 	run ! on a holdfast package start db
 	run ! grep -E 'gives-up|resets itself' "$NODES/log"
+}
+
+@test "a dependant that has used a lock still blocks when its agent cannot stop" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/on ;; stop) [ ! -e /run/on ] ;; monitor) [ -e /run/on ] || exit 7 ;; esac' |
+		install /dev/stdin stuck
+	on a holdfast package add base --node b -- sleep 900
+	on a holdfast package add db --node b --set dependency_name=d --set 'dependency_condition=base = up' \
+		--set agent_halt_timeout=2 --agent "ocf:$PWD/stuck" -- \
+		sh -c "$HOLDFAST_BIN/holdfast lock run job -- true; until [ -e $PWD/go ]; do sleep 0.1; done"
+	touch go
+	logged b 'resets itself'
 }
