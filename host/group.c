@@ -38,6 +38,7 @@
 #define NOTE_DOOM "user.holdfast.doom"
 #define NOTE_RECALL "user.holdfast.recall"
 #define NOTE_EXCUSE "user.holdfast.excuse"
+#define NOTE_OWNER "user.holdfast.owner"
 #define NOTE_PATH "user.holdfast.v2"
 
 enum {
@@ -207,6 +208,16 @@ int group_note_set(const char *name, const char *text)
 int group_note_get(const char *name, char *text, size_t size)
 {
 	return note_get(name, NOTE, text, size);
+}
+
+int group_owner_set(const char *name, const char *owner)
+{
+	return note_set(name, NOTE_OWNER, owner, 0);
+}
+
+int group_owner_get(const char *name, char *owner, size_t size)
+{
+	return note_get(name, NOTE_OWNER, owner, size);
 }
 
 int group_doom_set(const char *name, const char *why)

@@ -94,6 +94,10 @@ int group_hold(const char *name);
 int group_note_set(const char *name, const char *text);
 int group_note_get(const char *name, char *text, size_t size);
 
+/* Likewise, for the package that has the group; "": none has it any more. */
+int group_owner_set(const char *name, const char *owner);
+int group_owner_get(const char *name, char *owner, size_t size);
+
 /* A word that lockd leaves before it kills a package. So whoever sees a process die can tell at once whether that is why.
  * The first returns 0 or -errno. */
 int group_doom_set(const char *name, const char *why);

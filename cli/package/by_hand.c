@@ -16,6 +16,7 @@
 #include "cluster/client/event.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/copy_text_io.h"
+#include "failover/client/trace_io.h"
 #include "host/clock.h"
 #include "host/file.h"
 #include "host/journal.h"
@@ -28,7 +29,7 @@ int by_hand_begin(struct admin *admin, struct cluster_file *applied)
 		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "name one package");
 	if (geteuid() != 0)
 		return ADMIN_FAIL(admin, RC_PRIVILEGE, "become root", "only root may do this");
-	return draft_fetch(admin, applied, NULL);
+	return draft_fetch(admin, applied, NULL) ?: traces_restore(&admin->err);
 }
 
 void by_hand_record(struct admin *admin, const char *verb, const char *more)

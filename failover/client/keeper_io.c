@@ -17,6 +17,7 @@
 
 #include "cluster/client/keepers_io.h"
 #include "failover/client/folder_io.h"
+#include "failover/client/trace_io.h"
 #include "host/clock.h"
 #include "host/cluster_file.h"
 #include "host/file.h"
@@ -126,7 +127,7 @@ static int folder_fill(const char *name, const char *text, const struct keeper_o
 	struct keeper_report former;
 	char path[PATH_MAX];
 
-	/* S11: the files are the only trace of what is left. */
+	/* S11: the files are all that tells what is left. */
 	if (keeper_read(name, &former, NULL) == 0 && former.state != COPY_HALTED)
 		return err_set(err, RC_STATE, "halt it first",
 			       "package %s: a former copy is still on this machine", name);
@@ -147,6 +148,9 @@ int keeper_start(const char *name, const char *text, const struct keeper_order *
 	int alive, rc;
 
 	if (program_find("holdfast-keeper", program, err))
+		return err->rc;
+	/* S11: a keeper without a memory starts everything anew. */
+	if (!text && keeper_lacks(name, "memory") && traces_restore(err))
 		return err->rc;
 	if (!text && keeper_lacks(name, "report"))
 		return err_set(err, RC_STATE, NULL, "package %s is not on this machine", name);
@@ -459,6 +463,8 @@ int keepers_watch(uv_loop_t *loop, void (*changed)(const char *name), struct err
 	watch.names = json_object();
 	watch.changed = changed;
 	/* S1: the caller takes what it is not told of for halted. */
+	if (traces_restore(err))
+		return err->rc;
 	if (keepers_each(folder_watch))
 		return folder_failed("", err);
 	uv_poll_start(&watch.poll, UV_READABLE, events_read);

@@ -25,6 +25,7 @@ static void stall_break(struct local *local)
 
 static void hang_look(struct local *local)
 {
+	machine_files_look(local);
 	if (!local->has_keeper || !local->report.is_alive || local->order.is_by_hand ||
 	    keeper_ping(local->name)) {
 		local->unread_pings = 0;

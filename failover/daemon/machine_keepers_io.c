@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "failover/client/folder_io.h"
+#include "failover/client/trace_io.h"
 #include "failover/daemon/packaged.h"
 
 enum {
@@ -138,6 +139,22 @@ void machine_report_tell(struct local *local)
 			     "unless quorum returns, this machine must be reset");
 }
 
+/* Returns whether the package is on this machine. S1: a report that is gone does not show that it has halted. */
+static int report_find(const struct local *local, struct keeper_report *report)
+{
+	struct err ignored;
+
+	if (keeper_read(local->name, report, NULL) == 0)
+		return 1;
+	if (machine_state_of(local) == COPY_HALTED)
+		return 0;
+	if (traces_restore(&ignored) == 0)
+		return keeper_read(local->name, report, NULL) == 0;
+	*report = local->report;
+	report->is_unread = 1;
+	return 1;
+}
+
 void machine_read(const char *name)
 {
 	struct local *local = machine_local(name);
@@ -149,7 +166,7 @@ void machine_read(const char *name)
 
 	packaged.has_changed = 1;
 	local->unread_since = (mono_t){ 0 };
-	local->has_keeper = keeper_read(name, &report, NULL) == 0;
+	local->has_keeper = report_find(local, &report);
 	if (!local->has_keeper)
 		return;
 	local->report = report;
@@ -171,6 +188,12 @@ void machine_read(const char *name)
 	else /* the last packaged may have ended between an order and its bell */
 		keeper_ring(name);
 	local->told = report;
+}
+
+void machine_files_look(const struct local *local)
+{
+	if (machine_state_of(local) != COPY_HALTED && keeper_lacks(local->name, "report"))
+		machine_read(local->name);
 }
 
 int machine_is_unsure(void)

@@ -164,6 +164,7 @@ int machine_has_halted(const char *name);
 int machine_is_unsure(void); /* an order or a report cannot be read just now */
 int machine_owes_failure(const struct local *local); /* to the log */
 void machine_read(const char *name); /* its report and its order, which have changed */
+void machine_files_look(const struct local *local); /* now and then: no event tells of a removal */
 
 /* Events: one with these words, or those that its report has since `told`. */
 void machine_tell(const struct local *local, enum daemon_weight weight, const char *verb,

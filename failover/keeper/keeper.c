@@ -270,8 +270,10 @@ static int keep(const char *name)
 	int rc;
 
 	text = keeper_text(name);
-	rc = files_read(text, &err);
 	keeper.folder = keeper_path(folder, name, "");
+	rc = text ? files_read(text, &err)
+		  : err_set(&err, RC_STATE, "if that lasts, reboot this node",
+			    "%s: its text cannot be read", folder);
 	keeper_log_path(name, package.log_file, path, sizeof path);
 	log_begin(path);
 	if (rc == 0 && keeper_order_read(name, &keeper.order))

@@ -14,10 +14,12 @@
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "cluster/client/clusterd_client_io.h"
+#include "failover/client/trace_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/taken_io.h"
@@ -558,6 +560,8 @@ static void news_write(void)
 	static int was_stuck;
 	char note[2];
 
+	if (core->run.phase == COPY_HALTED)
+		trace_remove(memory.group);
 	/* With a note, the group is lockd's to remove. */
 	if (core->run.phase == COPY_HALTED &&
 	    group_note_get(memory.group, note, sizeof note) == -ENODATA)
@@ -572,15 +576,28 @@ static void news_write(void)
 	has_news |= is_held_up;
 }
 
+/* Then it would take resources for gone, and nothing would keep a second keeper out. */
+static int files_are_removed(void)
+{
+	struct stat alive;
+
+	return fstat(KEEPER_ALIVE_FD, &alive) == 0 && alive.st_nlink == 0;
+}
+
 int keeper_loop(struct keeper *own, struct err *err)
 {
 	mono_t trim_at = { 0 }, wake;
 
 	keeper = own;
-	if (fds_open(err) || group_begin(err) || memory_begin(err))
+	if (fds_open(err) || group_begin(err) || memory_begin(err) ||
+	    trace_leave(keeper->package->name, memory.group, err))
 		return err->rc;
 	bell_answer();
 	for (;;) {
+		if (files_are_removed()) {
+			keeper_say("%s: was removed; reboot this node", keeper->folder);
+			return 0;
+		}
 		news_take();
 		if (has_news)
 			news_write();

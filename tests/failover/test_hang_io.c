@@ -44,6 +44,11 @@ struct local *machine_local(const char *name)
 	return &db;
 }
 
+void machine_files_look(const struct local *looked)
+{
+	(void)looked;
+}
+
 void machine_kill(struct local *local)
 {
 	kills += local == &db;
