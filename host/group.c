@@ -37,7 +37,7 @@
 #define NOTE "user.holdfast.lock"
 #define NOTE_DOOM "user.holdfast.doom"
 #define NOTE_RECALL "user.holdfast.recall"
-#define NOTE_EXCUSE "user.holdfast.excuse"
+#define NOTE_LOCK_USE "user.holdfast.excuse"
 #define NOTE_OWNER "user.holdfast.owner"
 #define NOTE_PATH "user.holdfast.v2"
 
@@ -230,9 +230,11 @@ int group_is_doomed(const char *name, char *why, size_t size)
 	return note_get(name, NOTE_DOOM, why, size) == 0;
 }
 
-void group_recall_allow(const char *name)
+int group_recall_allow(const char *name)
 {
-	note_set(name, NOTE_RECALL, "none", XATTR_CREATE);
+	const int rc = note_set(name, NOTE_RECALL, "none", XATTR_CREATE);
+
+	return rc == -EEXIST ? 0 : rc;
 }
 
 void group_recall_forbid(const char *name)
@@ -253,21 +255,21 @@ static int keeper_tell(const char *name, const char *key, const char *text, int 
 	return 0;
 }
 
-void group_excuse(void)
+void group_lock_use_tell(void)
 {
 	char inner[GROUP_NAME_BYTES];
 	struct err ignored;
 
 	if (group_is_inside(0) && group_begin(&ignored) == 0 &&
 	    group_name_new(inner, &ignored) == 0)
-		keeper_tell(inner, NOTE_EXCUSE, "lock", 0);
+		keeper_tell(inner, NOTE_LOCK_USE, "lock", 0);
 }
 
-int group_is_excused(const char *name)
+int group_has_lock_use(const char *name)
 {
 	char word[16];
 
-	return note_get(name, NOTE_EXCUSE, word, sizeof word) == 0;
+	return note_get(name, NOTE_LOCK_USE, word, sizeof word) == 0;
 }
 
 int group_recall(const char *name, const char *why)

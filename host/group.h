@@ -103,8 +103,9 @@ int group_owner_get(const char *name, char *owner, size_t size);
 int group_doom_set(const char *name, const char *why);
 int group_is_doomed(const char *name, char *why, size_t size);
 
-/* A recall asks the keeper of a package to stop it in order. The keeper allows that for as long as it watches the group. */
-void group_recall_allow(const char *name);
+/* A recall asks the keeper of a package to stop it in order. The keeper allows that for as long as it watches the group.
+ * 0, or -errno. */
+int group_recall_allow(const char *name);
 void group_recall_forbid(const char *name);
 
 /* Recall the package that has this group, or one around it. `why`: "stop" of lockd, or "view" for the end of the lease.
@@ -113,8 +114,8 @@ int group_recall(const char *name, const char *why);
 int group_is_recalled(const char *name, const char *why);
 
 /* Tell the package around this process, if any, that it depends on a lock. It needs no group_begin(). */
-void group_excuse(void);
-int group_is_excused(const char *name);
+void group_lock_use_tell(void);
+int group_has_lock_use(const char *name);
 
 /* The group belongs to no lock any more, whatever runs in it. */
 void group_note_remove(const char *name);

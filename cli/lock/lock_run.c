@@ -680,7 +680,7 @@ int lock_run_command(struct cli *cli)
 		return CLI_EXIT_USAGE;
 	if (lock_run_given.wait_ms != UINT32_MAX)
 		run.wait_until = mono_add_ms(clock_now(), lock_run_given.wait_ms);
-	group_excuse();
+	group_lock_use_tell();
 	status = run_begin(&run, &err);
 	if (status) {
 		cli_fail(cli, &err);

@@ -559,7 +559,8 @@ int hold_begin(const struct keeper *keeper, struct err *err)
 		return err_set(err, RC_CONFIG, "remove its GUARDED_DISK",
 			       "package %s: has many copies, and only one could write",
 			       keeper->package->name);
-	group_recall_allow(keeper->group);
+	if (group_recall_allow(keeper->group))
+		keeper_say("its control group cannot be marked, so a stop of lockd would kill it");
 	if (wish_set(keeper, WISH_HOLD, err))
 		return err->rc;
 	/* What uses a disk now has stale caches, and the release would end it. */

@@ -631,7 +631,7 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	core->knows_all = event->kind == KEEP_TIME;
 	core->now = event->now;
 	core->is_frozen = event->is_frozen;
-	core->has_inner_lock |= event->has_inner_lock;
+	core->run.has_inner_lock |= event->has_inner_lock;
 	core->wake = MONO_NEVER;
 	core->doing[0] = '\0';
 	core->out = out;

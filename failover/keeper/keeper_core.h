@@ -116,6 +116,7 @@ struct keep_run {
 		cycles; /* a cycle is the restart of an agent or a unit, with all that follows it */
 	int is_cycling;
 	int is_spared; /* its failure came in maintenance */
+	int has_inner_lock;
 };
 
 /* As in struct keeper_order. */
@@ -203,11 +204,10 @@ struct keeper_core {
 	struct keep_order order;
 	enum keep_lock lock;
 	enum keep_act asked; /* of the lock, last */
-	int has_inner_lock;
-	int is_doomed;	 /* as in the last KEEP_LOCK */
-	int is_frozen;	 /* as in the last event */
-	int knows_all;	 /* the event is KEEP_TIME, which follows all results */
-	int is_counting; /* the time, against run_script_timeout */
+	int is_doomed;	     /* as in the last KEEP_LOCK */
+	int is_frozen;	     /* as in the last event */
+	int knows_all;	     /* the event is KEEP_TIME, which follows all results */
+	int is_counting;     /* the time, against run_script_timeout */
 	mono_t now, wake, again_at, asked_until, rough_at, revoke_at;
 	char doing[KEEP_TEXT_BYTES], lock_why[KEEP_TEXT_BYTES], detach_why[KEEP_TEXT_BYTES];
 	char restart_why[KEEP_TEXT_BYTES];

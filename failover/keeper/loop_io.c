@@ -226,8 +226,8 @@ static void step(struct keep_event event)
 	int has_event = 1;
 
 	has_news = 1;
-	event.has_inner_lock = group_is_excused(keeper->group);
-	if (event.has_inner_lock && !core->has_inner_lock)
+	event.has_inner_lock = group_has_lock_use(keeper->group);
+	if (event.has_inner_lock && !core->run.has_inner_lock)
 		keeper_say("it uses \"holdfast lock run\", so it does not fail fast");
 	processes_look(&event);
 	lapses_look(&event);

@@ -44,6 +44,7 @@ static void every_flag_of_an_item_is_handed_on(void **state)
 					     .has_leftovers = 1,
 					     .is_rough = 1,
 					     .is_left = 1,
+					     .has_inner_lock = 1,
 					     .is_blocked = 1,
 					     .is_attaching = 1,
 					     .is_by_hand = 1,
