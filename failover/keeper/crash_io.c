@@ -86,6 +86,8 @@ static int xinetd_disable(const char *service, struct err *err)
 		"elif grep -qE \"$line\" \"$file\"; then exit 0\n"
 		"else edit='s/^\\s*}/\\tdisable = yes\\n&/'; fi\n"
 		"sed -i -E \"$edit\" \"$file\" || exit\n"
+		"grep -qE \"${line}yes\" \"$file\" || { echo \"$file: add disable = yes\"; exit 1; "
+		"}\n"
 		"pkill -HUP -x -U root xinetd || [ $? = 1 ]\n";
 	const struct launch launch = { .name = "disabling the service of xinetd",
 				       .argv = (const char *const[]){ "/bin/sh", "-c", script,

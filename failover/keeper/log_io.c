@@ -62,9 +62,16 @@ int log_open(int mode)
 	return open("/dev/null", O_RDWR | O_CLOEXEC);
 }
 
-void keeper_say(const char *fmt, ...)
+static void hint_remove(char *text)
 {
 	static const char hint[] = "; " SEE_LOG;
+
+	for (char *at; (at = strstr(text, hint));)
+		memmove(at, at + strlen(hint), strlen(at) - strlen(hint) + 1);
+}
+
+void keeper_say(const char *fmt, ...)
+{
 	char text[DAEMON_TEXT_BYTES], date[32];
 	const int fd = log_open(O_WRONLY);
 	struct timespec now;
@@ -74,8 +81,7 @@ void keeper_say(const char *fmt, ...)
 	va_start(ap, fmt);
 	daemon_format(text, fmt, ap);
 	va_end(ap);
-	for (char *at; (at = strstr(text, hint));)
-		memmove(at, at + strlen(hint), strlen(at) - strlen(hint) + 1);
+	hint_remove(text);
 	clock_gettime(CLOCK_REALTIME, &now);
 	strftime(date, sizeof date, "%F %T", localtime_r(&now.tv_sec, &parts));
 	dprintf(fd, "%s.%03ld %s\n", date, now.tv_nsec / 1000000, text);
@@ -112,6 +118,8 @@ mono_t log_trim(void)
 const char *error_words(const struct err *err, char *text, size_t size)
 {
 	snprintf(text, size, "%s%s%s", err->text, *err->next ? "; " : "", err->next);
+	if (is_in_memory)
+		hint_remove(text);
 	text_clean(text, size, text, strlen(text));
 	return text;
 }

@@ -573,6 +573,7 @@ static void idle_group_remove(struct choice choice)
 /* The system ID stays, for a group without one is open to all. udev opens a volume for a moment after its unmount. */
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
+	struct err lvm = { 0 };
 	struct choice choice;
 
 	if (!choice_read(keeper, resource, &choice))
@@ -582,13 +583,14 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 
 		if (tries == STOP_TRIES)
 			return err_set(err, RC_BUSY, "see lsblk for what uses it",
-				       "volume group %s: stays active", resource->name);
+				       "volume group %s: stays active%s%s", resource->name,
+				       *lvm.text ? ": " : "", lvm.text);
 		if (tries == 1)
 			volumes_any(&choice, volume_unmount, keeper);
 		if (tries > 1)
 			volumes_any(&choice, volume_close, &signal);
 		volumes_lock_free(keeper, choice.group);
-		if (group_deactivate(&choice, err))
+		if (group_deactivate(&choice, &lvm))
 			clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 		if (tries > 2 && is_active(&choice))
 			idle_group_remove(choice);
