@@ -4,16 +4,17 @@
  */
 #include <assert.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "failover/plan_core_parts.h"
 
 /* $S is the package itself, $N the reason's node. Its `other` is a package ($P), a capacity ($C) or a dependency ($D).
- * $G lists its generic resources. */
+ * $G lists its generic resources, $W its subnets. */
 static const char *const clauses[WHYS] = {
 	[WHY_NONE] = "",
 	[WHY_NOT_LISTED] = "its node list does not allow $N",
 	[WHY_NODE_DOWN] = "$N is down",
-	[WHY_NODE_PAUSED] = "$N is paused, and takes nothing new",
+	[WHY_NODE_PAUSED] = "$N is paused, and takes nothing new until cmmodnode -r there",
 	[WHY_NODE_DETACHING] =
 		"$N is detaching, and takes nothing new until holdfast package attach",
 	[WHY_NODE_ABSENT] = "packaged does not run on $N, so nothing starts or stops there",
@@ -29,7 +30,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_RESET] = "it has reset $N, and may do so again; first mend what its log tells",
 	[WHY_NO_DISK] =
 		"lockd on $N does not reach the lock disk or a guarded disk, or has just started",
-	[WHY_NO_NETWORK] = "a network that it needs is down on $N",
+	[WHY_NO_NETWORK] = "a network that it needs is down on $N$W",
 	[WHY_NO_VALUE] = "a generic resource that it needs is not up on $N$G",
 	[WHY_NEEDS_UNKNOWN] = "it needs $D, and there is no such package",
 	[WHY_NEEDS] = "it needs $P, which can run nowhere",
@@ -84,14 +85,26 @@ static const char *const clauses[WHYS] = {
 enum { WORD_BYTES = 65 };
 
 /* The log does not say which of several it is. */
+static void choice_add(char text[WORD_BYTES], const char *name)
+{
+	const size_t used = strlen(text);
+
+	snprintf(text + used, WORD_BYTES - used, "%s%s", used ? " or " : ": ", name);
+}
+
 static const char *criteria_list(const struct package *package, char text[WORD_BYTES])
 {
-	size_t used = 0;
-
 	text[0] = '\0';
-	for (unsigned c = 0; c < package->criteria_count && used < WORD_BYTES; c++)
-		used += (size_t)snprintf(text + used, WORD_BYTES - used, "%s%s", c ? " or " : ": ",
-					 package->criteria[c].name);
+	for (unsigned c = 0; c < package->criteria_count; c++)
+		choice_add(text, package->criteria[c].name);
+	return text;
+}
+
+static const char *subnets_list(const struct package *package, char text[WORD_BYTES])
+{
+	text[0] = '\0';
+	for (unsigned s = 0; s < package->subnets_count; s++)
+		choice_add(text, package->subnets[s]);
 	return text;
 }
 
@@ -109,6 +122,8 @@ static const char *word_of(const struct plan_world *world, unsigned package,
 		return world->conf->capacities[reason.other].name;
 	case 'G':
 		return criteria_list(world->packages[package], text);
+	case 'W':
+		return subnets_list(world->packages[package], text);
 	case 'D':
 		return world->packages[package]->dependencies[reason.other].package;
 	default:

@@ -278,6 +278,23 @@ static void restarts_tell(struct admin *admin, const char *name, const char *nod
 	json_decref(here);
 }
 
+/* In maintenance a copy counts as running, whatever has ended in it. */
+static void ended_tell(struct admin *admin, const char *name, const char *node)
+{
+	struct err ignored;
+	json_t *here = package_here(name, node, &ignored), *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(here, "resources"), i, it) {
+		if (member_is(it, "status", "down"))
+			admin_say(admin, "warning",
+				  "warning: %s %s is down on %s; end the maintenance of %s to "
+				  "restart it",
+				  member_text(it, "kind"), member_text(it, "name"), node, name);
+	}
+	json_decref(here);
+}
+
 /* It may run, and yet have failed on its way there. */
 static void failures_tell(struct admin *admin, const json_t *package, const json_t *former)
 {
@@ -294,6 +311,8 @@ static void failures_tell(struct admin *admin, const json_t *package, const json
 				  node, name);
 		if (change_given.lingers && is_up(package, node) && !is_up(former, node))
 			restarts_tell(admin, name, node);
+		if (member_is_true(package, "maintenance") && is_up(package, node))
+			ended_tell(admin, name, node);
 	}
 }
 

@@ -106,6 +106,8 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		 package_has_copy(package, NULL, "detached") &&
 		 !member_is(package, "state", "detached"))
 		words = "a copy is detached";
+	else if (member_is(package, "state", "detached"))
+		words = "as last seen; nobody watches it";
 	if (member_is_true(package, "outdated"))
 		snprintf(text, size, "%s%sruns as an earlier file said, until its next start",
 			 words, words[0] ? "; " : "");

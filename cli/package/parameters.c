@@ -12,6 +12,7 @@
 #include "base/nearest.h"
 #include "cli/common/members.h"
 #include "cli/package/files.h"
+#include "failover/package_names_wire.h"
 #include "host/child.h"
 #include "host/clock.h"
 #include "host/trust.h"
@@ -208,6 +209,10 @@ static int agent_check(struct admin *admin, const struct package *package,
 		if (!member_named(metadata, "parameters", agent->settings[i].name) &&
 		    fnmatch(undeclared, agent->settings[i].name, FNM_EXTMATCH) != 0)
 			unknown_tell(admin, package, agent, metadata, agent->settings[i].name);
+	if (package_agent_setting(agent, "ping", "dampen"))
+		admin_say(admin, "warning",
+			  "warning: package %s: dampen has no effect; raise attempts instead",
+			  package->name);
 	json_array_foreach (json_object_get(metadata, "parameters"), i, it) {
 		if (member_is_true(it, "needed") &&
 		    !is_given(agent, metadata, member_text(it, "name")))

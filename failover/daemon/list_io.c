@@ -145,7 +145,7 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	const struct package *package = packaged.world.packages[p];
 	const struct package_state *state = &packaged.world.states[p];
 	enum copy_state foremost = COPY_HALTED;
-	int is_settled = 1, has_failed = 0;
+	int is_settled = 1, has_failed = 0, is_seen = 0;
 	unsigned listed;
 	json_t *on = json_array(), *copies = copies_make(p, &listed);
 	const char *word, *status, *awaited;
@@ -158,6 +158,7 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 			foremost = copy;
 		if (copy != COPY_HALTED && copy != COPY_LOST)
 			json_array_append_new(on, json_string(node_name(n)));
+		is_seen |= copy == COPY_DETACHED && !state->copies[n].is_unseen;
 		is_settled &= shown[copy].is_steady;
 		/* A halted cluster forgets the other failures only when it runs again. */
 		has_failed |= state->copies[n].failure &&
@@ -172,6 +173,8 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	status = (foremost && !packaged.world.is_quorate) || has_halted_unlogged(p)
 			 ? "unknown"
 			 : shown[foremost].status;
+	if (foremost == COPY_DETACHED && !is_seen)
+		status = "unknown";
 	if (runs_by_hand(p) && (!packaged.world.is_quorate || foremost == COPY_DETACHED)) {
 		foremost = COPY_DETACHED;
 		status = shown[machine_local(package->name)->report.state].status;

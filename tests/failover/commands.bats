@@ -143,9 +143,19 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 
 @test "add fails for a subnet that no node has, and why tells how to start what was stopped" {
 	says 1 'each monitored_subnet' package add astray --set monitored_subnet=10.13.9.0 -- sleep 3600
+	says 0 'is down on b: 10.13.9.0' package why astray
 	package stop astray
 	says 0 'holdfast package start astray' package why astray
 	package remove --yes astray
+}
+
+@test "a start in maintenance tells of a service that has ended" {
+	package add kept --node a -- sleep 3607
+	package maintain kept
+	on a pkill -xf 'sleep 3607'
+	eventually says 0 'service kept is down on a' package start kept
+	package maintain --off kept
+	drop kept
 }
 
 @test "every node validates; a start that fails is the exit status, and DEGRADED" {

@@ -428,7 +428,7 @@ a_must_wait_for_b() {
 	whole a b
 	eventually package_is b db '.nodes[0].unseen'
 	on b holdfast package why db | grep 'holdfast package forget'
-	on b holdfast package list db | grep 'a has come back without it; see holdfast package forget'
+	on b holdfast package list db | grep ' unknown .*a has come back without it; see holdfast package forget'
 	on b holdfast status | tr -s ' \n' ' ' | grep 'holdfast package forget db a'
 	on a holdfast package attach 2>&1 | grep 'holdfast package forget db a'
 	run ! on b holdfast package forget db a <<<yes
