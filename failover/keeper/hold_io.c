@@ -7,6 +7,7 @@
  * `lockd --by-hand` takes the disks.
  *
  * The mark tells the next keeper how far this one came. next_try() chooses each step from wish and mark alone.
+ * S11: only a clean release removes it. After any other end the next keeper must find the same trouble again.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -303,7 +304,6 @@ static void answer_take(const json_t *line)
 		end_as(HOLD_NONE);
 	} else if (hold.wish == WISH_REVOKE && member_is(line, "state", "revoked")) {
 		hold.is_ejected = 1;
-		mark_set(MARK_NONE);
 		end_as(HOLD_NONE);
 	} else if (hold.wish == WISH_RELEASE || hold.wish == WISH_REVOKE) {
 		/* S11: a free device does not show that what is left has ended. */
@@ -350,11 +350,12 @@ static void tool_ended(int is_done)
 	}
 	/* S10: with its key on the disks, this node counts as ejected once another takes them. */
 	if (was_free || strcmp(hold.asked, "release") == 0) {
-		mark_set(MARK_NONE);
-		if (is_done)
+		if (is_done) {
+			mark_set(MARK_NONE);
 			group_give_up();
-		else
+		} else {
 			end_as(HOLD_LOST);
+		}
 	} else if (hold.wish == WISH_HOLD && is_done && hold.keeper->order.is_by_hand) {
 		mark_set(MARK_BY_HAND);
 		hold.state = HOLD_HELD;

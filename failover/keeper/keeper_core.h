@@ -105,6 +105,7 @@ struct keep_run {
 	int has_leftovers; /* perhaps: a script or an agent has not confirmed its end */
 	int is_rough;	   /* nothing is asked to stop any more */
 	int is_blocked, is_attaching, is_by_hand;
+	int has_inner_lock; /* any event has said so */
 	int64_t start_spent_ns;
 	mono_t halt_until;
 	unsigned resets, restarts;
@@ -116,7 +117,6 @@ struct keep_run {
 		cycles; /* a cycle is the restart of an agent or a unit, with all that follows it */
 	int is_cycling;
 	int is_spared; /* its failure came in maintenance */
-	int has_inner_lock;
 };
 
 /* As in struct keeper_order. */

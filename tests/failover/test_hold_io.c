@@ -266,6 +266,25 @@ static void no_disk_leaves_the_care_of_lockd_without_a_mark(void **state)
 	is_full = 0;
 }
 
+/* S11: this keeper may be killed before it has written down that something is left. */
+static void the_mark_outlasts_a_revocation(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct keeper keeper = { .package = &package, .group = "group" };
+	struct err why;
+	int client;
+
+	(void)state;
+	snprintf(mark, sizeof mark, "held");
+	assert_int_equal(hold_revoke(&keeper, &why), 0);
+	client = request_await(HOLD_RELEASING, "\"revoke\"");
+	dprintf(client, "{\"v\":1,\"id\":1,\"ok\":true,\"state\":\"revoked\"}\n");
+	assert_int_equal(news_await(), HOLD_NONE);
+	assert_true(hold_is_ejected());
+	assert_string_equal(mark, "held");
+	close(client);
+}
+
 static int folders_make(void **state)
 {
 	(void)state;
@@ -291,6 +310,7 @@ int main(void)
 		cmocka_unit_test(only_the_first_keeper_takes_disks_by_hand),
 		cmocka_unit_test(the_next_keeper_only_resumes),
 		cmocka_unit_test(no_disk_leaves_the_care_of_lockd_without_a_mark),
+		cmocka_unit_test(the_mark_outlasts_a_revocation),
 	};
 
 	return cmocka_run_group_tests(tests, folders_make, folders_remove);

@@ -40,15 +40,9 @@ static void every_flag_of_an_item_is_handed_on(void **state)
 	former.core.package = next.core.package = &package;
 	assert_int_equal(group_name_new(former.group, &err), 0);
 	memset((char *)former.core.items + from, 1, bytes);
-	former.core.run = (struct keep_run){ .fails_fast = 1,
-					     .has_leftovers = 1,
-					     .is_rough = 1,
-					     .is_left = 1,
-					     .has_inner_lock = 1,
-					     .is_blocked = 1,
-					     .is_attaching = 1,
-					     .is_by_hand = 1,
-					     .is_unreserved = 1 };
+	memset(&former.core.run, 'x', sizeof former.core.run);
+	former.core.run.why[KEEP_TEXT_BYTES - 1] = former.core.run.halt_why[KEEP_TEXT_BYTES - 1] =
+		'\0';
 	memory_save(&former);
 	is_known = memory_load(&next, &err);
 	keeper_forget("db");
