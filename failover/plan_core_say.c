@@ -30,7 +30,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_RESET] = "it has reset $N, and may do so again; first mend what its log tells",
 	[WHY_NO_DISK] =
 		"lockd on $N does not reach the lock disk or a guarded disk, or has just started",
-	[WHY_NO_NETWORK] = "a network that it needs is down on $N$W",
+	[WHY_NO_NETWORK] = "a network that it needs is down, or only just back, on $N$W",
 	[WHY_NO_VALUE] = "a generic resource that it needs is not up on $N$G",
 	[WHY_NEEDS_UNKNOWN] = "it needs $D, and there is no such package",
 	[WHY_NEEDS] = "it needs $P, which can run nowhere",

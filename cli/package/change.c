@@ -372,6 +372,9 @@ static int outcome_judge(struct admin *admin, const json_t *package, const json_
 	object_put_boolean(&admin->out, object, "ok", is_good);
 	output_object(&admin->out, object);
 	next_find(package, next, sizeof next);
+	if (!is_good && !why[0] && is_up(package, NULL))
+		return ADMIN_FAIL(admin, RC_STATE, "see holdfast status, and holdfast package why",
+				  "not done: package %s", text);
 	if (!is_good)
 		return ADMIN_FAIL(admin, RC_STATE, next, "package %s", text);
 	output_line(&admin->out, STYLE_PLAIN, "Package %s.", text);

@@ -202,8 +202,11 @@ static void option_cite(struct err *err, const char *text)
 		text += *text == '\n';
 	}
 	if (*rest == ':')
-		err_set(err, said.rc, said.next, "%.*s%s", (int)strcspn(option, "\n"), option,
-			rest);
+		err_set(err, said.rc,
+			strstr(rest, " before it") ? "give the whole package, or edit what "
+						     "holdfast package show --file prints"
+						   : said.next,
+			"%.*s%s", (int)strcspn(option, "\n"), option, rest);
 }
 
 /* S5: a --set reaches the last agent, wherever it stands. On the wrong one these would waive a proof. */

@@ -93,7 +93,8 @@ static int attach(struct admin *admin)
 	rc = nodes_attach(admin, nodes, seen)
 		     ?: change_await(admin, json_object_get(seen, "names"), NULL, GOAL_UP);
 	if (rc == 0 && !member_count(seen, "names"))
-		admin_say(admin, "done", "No package runs on %s.", ADMIN_NAMES(admin, nodes));
+		admin_say(admin, "done", "Joined: %s. No package runs there.",
+			  ADMIN_NAMES(admin, nodes));
 	json_decref(seen);
 	return rc;
 }

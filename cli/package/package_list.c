@@ -84,9 +84,13 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		const int is_ending = member_is(package, "status", "halting") ||
 				      member_is(package, "status", "unknown");
 
-		snprintf(text, size, "%s by hand on %s; see holdfast package give-back%s",
+		snprintf(text, size, "%s by hand on %s; see holdfast package give-back%s%s",
 			 is_ending ? "has failed or halts" : "runs",
-			 member_text(package, "by_hand"), is_ending ? " --stop" : "");
+			 member_text(package, "by_hand"), is_ending ? " --stop" : "",
+			 !member_is_true(admin->status, "quorate") &&
+					 member_count(package, "on") > 1
+				 ? "; other nodes are as last seen"
+				 : "");
 		return text;
 	}
 	if (package_proof_wait(admin, package, text, size))

@@ -13,6 +13,7 @@
 #include "cli/common/members.h"
 #include "cli/lock/health.h"
 #include "cli/lock/named.h"
+#include "cli/package/packages.h"
 #include "cli/status/survey.h"
 #include "host/cluster_file.h"
 #include "host/json.h"
@@ -321,13 +322,19 @@ static void lock_look(struct survey *survey, const json_t *lock)
 
 static void given_up_look(struct survey *survey, const json_t *lock)
 {
+	const json_t *package = member_named(survey->packages, "packages",
+					     member_text(lock, "name"));
 	char text[TEXT_BYTES];
 	const char *next = package_next(survey, lock, text) ?: "holdfast lock run NAMES -- COMMAND";
 
 	survey_part(survey, "lock", member_text(lock, "name"), "released", "by %s",
 		    member_text(lock, "node_name"));
+	/* A package may have the disks by hand. To break its lock is then no cure. */
 	survey_find(survey, SURVEY_DEGRADED, "the holder before may still write",
-		    member_is_true(lock, "by_ejection") ? next : "holdfast lock break NAMES",
+		    member_is_true(lock, "by_ejection") ||
+				    package_has_copy(package, NULL, "detached")
+			    ? next
+			    : "holdfast lock break NAMES",
 		    "a takeover was given up");
 }
 

@@ -130,7 +130,10 @@ installer_run() {
 		fill "$file" >"$scratch/$file"
 		holdfast package add --replace "$scratch/$file" >/dev/null
 	done
-	for file in "${files[@]}"; do holdfast package start "$(name_in "$file")"; done
+	for file in "${files[@]}"; do
+		holdfast package start "$(name_in "$file")" ||
+			die "the package and its data stay; mend the cause and start it, or see holdfast package remove and $0 --help"
+	done
 	! grep -q '^\s*ip_address' "${files[@]/#/$scratch/}" ||
 		echo "note: to move it when its address loses the link, it needs a monitored_subnet; see holdfast-package.conf(5)"
 }

@@ -64,9 +64,9 @@ int look_nodes(const json_t *request, const char *member, struct err *err)
 void look_why(const struct plan_world *world, const struct plan *plan, unsigned p, unsigned nodes,
 	      char *text, size_t size)
 {
-	char first[PLAN_TEXT_BYTES] = "", why[PLAN_TEXT_BYTES];
+	char first[PLAN_TEXT_BYTES] = "", why[PLAN_TEXT_BYTES], head[PLAN_TEXT_BYTES];
 	size_t length = 0;
-	int differ = 0;
+	int differ = 0, is_named;
 
 	FOR_EACH_NAMED_NODE (n) {
 		if (!(nodes >> (n - 1) & 1) || length >= size)
@@ -75,8 +75,11 @@ void look_why(const struct plan_world *world, const struct plan *plan, unsigned 
 		if (!length)
 			memcpy(first, why, sizeof first);
 		differ |= strcmp(first, why) != 0;
-		length += (size_t)snprintf(text + length, size - length, "%s%s: %s",
-					   length ? "; " : "", node_name(n), why);
+		snprintf(head, sizeof head, "%s is ", node_name(n));
+		is_named = strncmp(why, head, strlen(head)) == 0;
+		length += (size_t)snprintf(text + length, size - length, "%s%s%s%s",
+					   length ? "; " : "", is_named ? "" : node_name(n),
+					   is_named ? "" : ": ", why);
 	}
 	if (!differ)
 		snprintf(text, size, "%s", first);

@@ -143,7 +143,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 
 @test "add fails for a subnet that no node has, and why tells how to start what was stopped" {
 	says 1 'each monitored_subnet' package add astray --set monitored_subnet=10.13.9.0 -- sleep 3600
-	says 0 'is down on b: 10.13.9.0' package why astray
+	says 0 'is down, .* on b: 10.13.9.0' package why astray
 	package stop astray
 	says 0 'holdfast package start astray' package why astray
 	package remove --yes astray
