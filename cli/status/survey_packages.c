@@ -168,7 +168,8 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 		if (member_has(here, "unkept", member_text(package, "name")))
 			survey_find(survey, SURVEY_DEGRADED,
 				    "it is not watched, and cannot be moved", next,
-				    "its keeper on %s keeps ending", node);
+				    "its keeper on %s keeps ending, or its files cannot be read",
+				    node);
 		else if (doing)
 			survey_find(survey, SURVEY_DEGRADED, "a part of its service is down", next,
 				    "it restarts a resource on %s%s%s", node, doing[0] ? ": " : "",

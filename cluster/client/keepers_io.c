@@ -81,10 +81,10 @@ static json_int_t number_read(const char *name, const char *file, const char *me
 	return number;
 }
 
-/* S1: a record that cannot be read rules nothing out. */
+/* S1: a record that cannot be read, or is gone, rules nothing out. */
 static int is_by_hand(const char *name)
 {
-	return number_read(name, "order", "is_by_hand", 0) != 0;
+	return number_read(name, "order", "is_by_hand", 1) != 0;
 }
 
 /* -1: the file cannot be read. */

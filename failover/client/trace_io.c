@@ -48,8 +48,6 @@ void trace_remove(const char *group)
 /* Returns 0, or -1 with errno. The keeper is ended, for it writes only what has changed. */
 static int files_restore(const char *name, const char *group)
 {
-	const struct keeper_report report = { .state = COPY_STARTING,
-					      .text = "its files in /run were removed" };
 	char path[PATH_MAX];
 
 	if (folder_make(keepers_folder(), FOLDER_UNLISTED) ||
@@ -61,7 +59,7 @@ static int files_restore(const char *name, const char *group)
 	if (!keeper_lacks(name, "report"))
 		return 0;
 	keeper_end(name);
-	return keeper_record_put(name, "report", fields_pack(keeper_report_fields, &report));
+	return keeper_file_put(name, "report", "");
 }
 
 struct search {

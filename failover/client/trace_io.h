@@ -15,8 +15,8 @@
 int trace_leave(const char *name, const char *group, struct err *err);
 void trace_remove(const char *group);
 
-/* Give each package that has a trace a report and a memory, if it lacks them. Such a memory names only the control group:
- * the package can be killed, but no keeper takes it up. After an error, nothing follows from a missing file. */
+/* Give each package that has a trace a report and a memory, if it lacks them. Both count as damaged. The memory names
+ * the control group, so the package can be killed. After an error, nothing follows from a missing file. */
 int traces_restore(struct err *err);
 
 #endif

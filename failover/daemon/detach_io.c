@@ -60,6 +60,10 @@ static int detaching_check(struct err *err)
 		if (machine_rests_on_lease(local) && !copy_is_steady(machine_state_of(local)) &&
 		    machine_state_of(local) != COPY_DETACHED)
 			return unsteady_refuse(local, err);
+	for (const struct local *local = machine_locals(); local; local = local->next)
+		if (local->unread_since.ns)
+			return err_set(err, RC_STATE, "if that lasts, reboot this node",
+				       "package %s: its files cannot be read", local->name);
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		if (machine_rests_on_lease(machine_local(packaged.world.packages[p]->name)) &&
 		    machine_lock_check(packaged.world.packages[p], err))

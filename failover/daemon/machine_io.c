@@ -262,6 +262,7 @@ static void start(struct local *local, unsigned p, const char *why)
 	int rc;
 
 	local->has_keeper = 1;
+	local->lacks_order = 0;
 	local->order = order;
 	local->report = local->told = (struct keeper_report){ .state = COPY_STARTING,
 							      .is_alive = 1 };
@@ -446,7 +447,7 @@ static int was_just_revived(const struct local *local)
 
 int machine_is_unkept(const struct local *local)
 {
-	return local->revivals >= 3 && was_just_revived(local);
+	return machine_stays_unread(local) || (local->revivals >= 3 && was_just_revived(local));
 }
 
 static void local_revive(struct local *local)
@@ -562,6 +563,8 @@ void machine_settle(void)
 	for (struct local *local = machine_locals(); local; local = local->next) {
 		while (local->unread_since.ns && is_due(local->read_at))
 			machine_read(local->name);
+		must_stay |= local->unread_since.ns &&
+			     (local->lacks_order || local->report.is_unread);
 		must_stay |= machine_owes_failure(local) || (!is_over && owes_stop(local));
 		if (!machine_rests_on_lease(local))
 			continue;

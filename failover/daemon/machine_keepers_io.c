@@ -11,7 +11,7 @@
 enum {
 	RETRY_MS = 250,
 	RESTART_TOLD_MS = 3600000,
-	UNREAD_MS = 5000, /* for files that cannot be read; then the last known order counts */
+	UNREAD_MS = 5000, /* for files that cannot be read; then packaged goes on without them */
 };
 
 static struct local *locals;
@@ -155,10 +155,31 @@ static int report_find(const struct local *local, struct keeper_report *report)
 	return 1;
 }
 
+/* S1, S5: what cannot be read may be off the lease. So it is left alone, and the log learns that time proves nothing of it.
+ * It may be on the lease too, so machine_settle() does not leave that. `order` is NULL if it is unread. */
+static void files_take(struct local *local, int was_here, const struct keeper_report *report,
+		       const struct keeper_order *order)
+{
+	const int was_detached = !was_here || local->report.state == COPY_DETACHED;
+
+	local->lacks_order = !order && !was_here;
+	if (order)
+		local->order = *order;
+	else if (local->lacks_order)
+		local->order = (struct keeper_order){ .wanted = COPY_RUNNING,
+						      .stop_by = MONO_NEVER,
+						      .is_by_hand = 1 };
+	local->report = *report;
+	local->report.is_unleased |= report->is_unread;
+	if (report->is_unread && was_detached && local->order.wanted == COPY_DETACHED)
+		local->report.state = COPY_DETACHED;
+}
+
 void machine_read(const char *name)
 {
 	struct local *local = machine_local(name);
 	const int was_known = local->has_keeper;
+	const int was_here = was_known && !local->lacks_order && local->report.state != COPY_HALTED;
 	const mono_t unread_since = local->unread_since;
 	struct keeper_report report;
 	struct keeper_order order;
@@ -169,13 +190,9 @@ void machine_read(const char *name)
 	local->has_keeper = report_find(local, &report);
 	if (!local->has_keeper)
 		return;
-	local->report = report;
 	local->changed_at = clock_now();
 	has_order = keeper_order_read(name, &order) == 0;
-	if (has_order)
-		local->order = order;
-	else if (!was_known)
-		local->order = (struct keeper_order){ .stop_by = MONO_NEVER };
+	files_take(local, was_here, &report, has_order ? &order : NULL);
 	if (!has_order || report.is_unread) {
 		local->unread_since = unread_since.ns ? unread_since : clock_now();
 		local->read_at = mono_add_ms(clock_now(), RETRY_MS);
@@ -196,17 +213,25 @@ void machine_files_look(const struct local *local)
 		machine_read(local->name);
 }
 
+int machine_stays_unread(const struct local *local)
+{
+	return local->unread_since.ns && is_due(mono_add_ms(local->unread_since, UNREAD_MS));
+}
+
 int machine_is_unsure(void)
 {
 	for (const struct local *local = locals; local; local = local->next)
-		if (local->unread_since.ns && !is_due(mono_add_ms(local->unread_since, UNREAD_MS)))
+		if (local->unread_since.ns && !machine_stays_unread(local))
 			return 1;
 	return 0;
 }
 
 static int order_write(const struct local *local, const struct keeper_order *order, struct err *err)
 {
-	const int rc = keeper_tell(local->name, order, err);
+	const int rc = local->lacks_order
+			       ? err_set(err, RC_STATE, "if that lasts, reboot this node",
+					 "its order cannot be read")
+			       : keeper_tell(local->name, order, err);
 
 	if (rc)
 		daemon_log(DAEMON_FAULT, "package %s: %s", local->name, err->text);

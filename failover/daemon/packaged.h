@@ -138,6 +138,7 @@ struct local {
 	mono_t missed_since, halting_since; /* the two steps of disk_loss_io.c; 0: not begun */
 	uv_work_t killing;
 	int is_killed;
+	int lacks_order;       /* none was ever read, and `order` stands in for it */
 	int owes_order;	       /* its file lacks the halt at the end of the lease */
 	unsigned revivals;     /* in quick succession */
 	unsigned unread_pings; /* in a row */
@@ -162,6 +163,7 @@ int machine_order(struct local *local, const struct keeper_order *order, struct 
 json_t *machine_names(void); /* of the packages that are not halted here */
 int machine_has_halted(const char *name);
 int machine_is_unsure(void); /* an order or a report cannot be read just now */
+int machine_stays_unread(const struct local *local);
 int machine_owes_failure(const struct local *local); /* to the log */
 void machine_read(const char *name); /* its report and its order, which have changed */
 void machine_files_look(const struct local *local); /* now and then: no event tells of a removal */

@@ -555,6 +555,23 @@ static void the_lease_stays_until_the_log_knows_of_a_revoked_copy(void **state)
 	attach.answered(NULL, NULL, &(struct err){ .rc = RC_UNREACHABLE });
 }
 
+static void the_lease_stays_for_a_copy_whose_order_was_never_read(void **state)
+{
+	packaged.clusterd.client = (void *)state;
+	lease_renew(3600000);
+	has_left_lease = db->has_keeper = 0;
+	assert_int_equal(keeper_file_put("db", "order", "{"), 0);
+	report_put(COPY_RUNNING);
+	machine_settle();
+	assert_false(has_left_lease);
+	order_put(COPY_RUNNING);
+	db->read_at = clock_now();
+	machine_settle();
+	assert_true(has_left_lease);
+	packaged.clusterd.client = NULL;
+	attach.answered(NULL, NULL, &(struct err){ .rc = RC_UNREACHABLE });
+}
+
 static void nothing_goes_up_on_an_evicted_node(void **state)
 {
 	json_t *progress = json_pack("{s:s}", "why", "evicted");
@@ -869,6 +886,7 @@ int main(void)
 		cmocka_unit_test(a_receipt_does_not_stand_for_a_commit),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
 		cmocka_unit_test(the_lease_stays_until_the_log_knows_of_a_revoked_copy),
+		cmocka_unit_test(the_lease_stays_for_a_copy_whose_order_was_never_read),
 		cmocka_unit_test(nothing_goes_up_on_an_evicted_node),
 		cmocka_unit_test(a_copy_stops_when_clusterd_refuses_the_lease),
 		cmocka_unit_test(the_order_at_the_end_of_the_lease_is_repeated_until_it_is_written),
