@@ -83,7 +83,19 @@ int added_remove(const char *package, struct err *err)
 		/* A killed cmmodnet may have left a temporary file. */
 		if (ip_read(&ip, address.name) == 0)
 			rc = address_stop(&address, err);
+		if (rc == 0)
+			unlink(found.gl_pathv[i]);
 	}
 	globfree(&found);
 	return rc;
+}
+
+int added_may_be_left(const char *package)
+{
+	glob_t found = { 0 };
+	const int is_left = notes_find(package, PREFIX "*", &found, &(struct err){ 0 }) ||
+			    found.gl_pathc;
+
+	globfree(&found);
+	return is_left;
 }

@@ -18,4 +18,7 @@ int added_forget(const char *ip, struct err *err);
 /* Remove those that are left. Returns as address_stop(), and may wait as long. */
 int added_remove(const char *package, struct err *err);
 
+/* Is there one that added_remove() has not removed? */
+int added_may_be_left(const char *package);
+
 #endif

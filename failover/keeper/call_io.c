@@ -62,17 +62,19 @@ static void item_clear(const struct keeper *keeper, unsigned item)
 	}
 }
 
+/* S5: a killed process may stay, and then only its disks are taken. So all else comes before that wait too. */
 static enum keep_outcome package_clear(const struct keeper *keeper, const struct keeper_core *core,
 				       struct err *err)
 {
-	for (unsigned i = 1; i <= keeper->package->resources_count; i++)
-		item_clear(keeper, i);
-	program_await_end(keeper->group, 1, MONO_NEVER);
 	if (!core->run.has_leftovers && (!keeper_lacks(keeper->package->name, STRAY_UNIT) ||
 					 !keeper_lacks(keeper->package->name, STRAY_AGENT))) {
 		err_set(err, RC_STATE, SEE_LOG, "what ran before its start has not stopped");
 		return OUTCOME_NOT_UNDONE;
 	}
+	added_remove(keeper->package->name, &(struct err){ 0 });
+	for (unsigned i = 1; i <= keeper->package->resources_count; i++)
+		item_clear(keeper, i);
+	program_await_end(keeper->group, 1, MONO_NEVER);
 	crash_records_drop(core);
 	return added_remove(keeper->package->name, err) ? OUTCOME_FAILED : OUTCOME_DONE;
 }

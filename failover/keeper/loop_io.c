@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "cluster/client/clusterd_client_io.h"
+#include "failover/client/added_io.h"
 #include "failover/client/trace_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
@@ -168,6 +169,14 @@ static void needs_update(unsigned item)
 		core->needs[item] |= driver_of(resource)->needs_now(keeper, resource);
 }
 
+/* S5: to take the disks away ends no address that the clearing of the package has missed. */
+static void added_look(const struct keep_event *event)
+{
+	if ((event->kind == KEEP_DONE && !event->item) || core->items[0].rung == RUNG_STUCK)
+		core->needs[0] = program_needs(keeper, NULL) |
+				 (added_may_be_left(keeper->package->name) ? PROVEN_ADDRESSES : 0);
+}
+
 static void processes_look(struct keep_event *event)
 {
 	char group[GROUP_NAME_BYTES];
@@ -229,6 +238,7 @@ static void step(struct keep_event event)
 	event.has_inner_lock = group_has_lock_use(keeper->group);
 	if (event.has_inner_lock && !core->run.has_inner_lock)
 		keeper_say("it uses \"holdfast lock run\", so it does not fail fast");
+	added_look(&event);
 	processes_look(&event);
 	lapses_look(&event);
 	for (unsigned i = 1; i <= core->count; i++)

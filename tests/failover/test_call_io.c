@@ -30,6 +30,7 @@ static struct keeper_core core;
 /* Shared with the children. */
 static struct {
 	int is_confined, awaits_lease, calls, waits, lacks_environment;
+	int removes_first;
 	char killed[64]; /* names of groups */
 } * seen;
 
@@ -176,6 +177,7 @@ static int removal_rc;
 int added_remove(const char *name, struct err *err)
 {
 	(void)name;
+	seen->removes_first |= !seen->killed[0];
 	return err->rc = removal_rc;
 }
 
@@ -288,6 +290,7 @@ static void a_package_is_not_cleared_while_an_added_address_stays(void **state)
 	begin("external_script /e");
 	removal_rc = RC_STATE;
 	assert_int_equal(outcome_of(0, CALL_CLEAR, 1), OUTCOME_FAILED);
+	assert_true(seen->removes_first); /* the wait for its processes may never end */
 	removal_rc = 0;
 	assert_int_equal(outcome_of(0, CALL_CLEAR, 1), OUTCOME_DONE);
 }
