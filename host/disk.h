@@ -76,6 +76,9 @@ struct disk_options {
 			  * login of the second throws the session of the first out */
 	int64_t open_timeout_ms; /* also for the login of disk_reinstate() */
 	int read_only;
+	/* Only DISK_SCSI is needed, so a block device is opened for reading. udev probes a disk when a writer closes it, and
+	 * takes the names of one that is away for good. */
+	int commands_only;
 	uint32_t
 		sector_bytes; /* of a plain file: 512 or 4096, 0 means 512; a device knows its own */
 };

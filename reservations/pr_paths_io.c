@@ -217,7 +217,8 @@ static void path_open(struct path *path)
 {
 	const struct pr_address *address = &path->paths->address;
 	const struct disk_options options = { .open_timeout_ms = OPEN_TIMEOUT_MS,
-					      .nexus = address->nexus };
+					      .nexus = address->nexus,
+					      .commands_only = 1 };
 
 	if (!mono_reached(clock_now(), path->open_at))
 		return;

@@ -223,7 +223,8 @@ static int open_path(struct disk_file *file, const struct disk_spec *spec,
 	if (!is_sg)
 		flags |= O_DIRECT | O_DSYNC;
 	facts->is_direct = 1;
-	facts->is_read_only = spec->options.read_only;
+	facts->is_read_only = spec->options.read_only ||
+			      (spec->options.commands_only && S_ISBLK(status->st_mode));
 	for (;;) {
 		file->fd = openat(found->folder, found->name,
 				  flags | (facts->is_read_only ? O_RDONLY : O_RDWR));
@@ -405,8 +406,11 @@ static int path_find(const struct disk_spec *spec, struct found *found, struct e
 	if (found->folder == RC_CONFIG)
 		return RC_CONFIG;
 	if (found->folder < 0)
-		return err_set(err, rc_of_errno(errno), NULL, "%s: %s", spec->name,
-			       strerror(errno));
+		return err_set(err, rc_of_errno(errno),
+			       strstr(spec->url, "/disk/by-")
+				       ? "check the name; if the disk is there, try udevadm trigger"
+				       : NULL,
+			       "%s: %s", spec->name, strerror(errno));
 	if (S_ISREG(status->st_mode) || S_ISBLK(status->st_mode) || is_scsi_generic(status))
 		return 0;
 	close(found->folder);
