@@ -10,6 +10,7 @@
 #include <uv.h>
 
 #include "host/clock.h"
+#include "host/multipath.h"
 #include "reservations/pr_sense_wire.h"
 
 struct pr_client {
@@ -53,8 +54,8 @@ int pr_disk_is_unfit(const struct disk_facts *facts)
 	return memcmp(facts->versions, versions, sizeof versions) == 0;
 }
 
-int pr_client_open(const char *url, const struct pr_client_options *options,
-		   struct pr_client **client, struct err *err)
+static int path_open(const char *url, const struct pr_client_options *options,
+		     struct pr_client **client, struct err *err)
 {
 	struct pr_client *c = calloc(1, sizeof *c);
 	int rc;
@@ -81,6 +82,23 @@ int pr_client_open(const char *url, const struct pr_client_options *options,
 	}
 	*client = c;
 	return 0;
+}
+
+int pr_client_open(const char *url, const struct pr_client_options *options,
+		   struct pr_client **client, struct err *err)
+{
+	struct multipath map;
+
+	if (!multipath_read(url, &map))
+		return path_open(url, options, client, err);
+	if (!options->takes_any_path)
+		return err_set(err, RC_UNSUPPORTED, "name its paths; see multipath -ll",
+			       "%s is a multipath device, and a key belongs to one path", url);
+	err_set(err, RC_UNREACHABLE, "see multipath -ll", "%s: has no path", url);
+	for (unsigned i = 0; i < map.count; i++)
+		if (path_open(map.paths[i], options, client, err) == 0)
+			return err->rc = 0;
+	return err->rc;
 }
 
 void pr_client_close(struct pr_client *client)

@@ -28,6 +28,7 @@ struct pr_client_options {
 	struct disk_options disk;
 	int64_t timeout_ms;	 /* of one command, its repetitions included */
 	unsigned attentions_max; /* repeat a command after so many unit attentions; 0: never */
+	int takes_any_path;	 /* of a multipath device, which is refused without this */
 };
 
 struct pr_client_answer {

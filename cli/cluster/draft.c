@@ -79,8 +79,9 @@ int draft_guard_find(struct admin *admin, const char *url)
 
 int draft_guard_examine(struct admin *admin, const char *url)
 {
-	const struct pr_client_options options = { .disk = { .open_timeout_ms = OPEN_MS,
-							     .read_only = 1 } };
+	const struct pr_client_options options = {
+		.disk = { .open_timeout_ms = OPEN_MS, .read_only = 1 }, .takes_any_path = 1
+	};
 	struct pr_client *client;
 	struct err err;
 	int rc = draft_guard_find(admin, url);

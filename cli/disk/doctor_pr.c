@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cli/disk/doctor.h"
+#include "host/multipath.h"
 #include "host/nexus.h"
 #include "reservations/pr_ability_io.h"
 #include "reservations/pr_client_io.h"
@@ -51,8 +52,15 @@ void doctor_pr(struct doctor *doctor)
 {
 	struct doctor_disk *disk = doctor->at_hand;
 	struct pr_ability ability;
+	struct multipath map;
 	struct err err;
 
+	if (multipath_read(disk->url, &map)) {
+		report_find(&doctor->report, "reservations", REPORT_NOTE, NULL,
+			    "examine one of its paths; see multipath -ll",
+			    "not tried: on a multipath device they belong to the paths");
+		return;
+	}
 	if (!disk_facts(disk->disk->disk)->has_scsi) {
 		report_find(&doctor->report, "reservations", REPORT_NOTE, NULL, NULL,
 			    "none: it takes no SCSI commands");

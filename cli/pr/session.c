@@ -42,9 +42,11 @@ static int run_open(struct pr_run *run, const struct cli *cli, int needs_key, si
 	const struct pr_client_options options = {
 		.disk = { .initiator = pr_given.initiator,
 			  .nexus = (uint8_t)pr_given.nexus,
+			  .commands_only = 1,
 			  .open_timeout_ms = cli->timeout_ms ? cli->timeout_ms : TIMEOUT_MS },
 		.timeout_ms = cli->timeout_ms ? cli->timeout_ms : TIMEOUT_MS,
 		.attentions_max = ATTENTIONS_MAX,
+		.takes_any_path = !needs_key || pr_given.registers,
 	};
 	struct err err = { 0 };
 	int status;
