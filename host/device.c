@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <glob.h>
 #include <limits.h>
 #include <linux/fs.h>
@@ -123,6 +124,34 @@ int device_is_mapped(const char *number)
 	return attribute_read(number, "dm/name", text, sizeof text);
 }
 
+int device_is_mapped_partition(const char *number)
+{
+	char uuid[256];
+
+	return attribute_read(number, "dm/uuid", uuid, sizeof uuid) &&
+	       fnmatch("part+([0-9])-mpath-*", uuid, FNM_EXTMATCH) == 0;
+}
+
+/* Returns whether the device has holders, all of them are such partitions, and `test` gives 0 for each.
+ * It is asked of all partitions. Its last error is in `err`. */
+static int mapped_partitions_pass(const char *number,
+				  int (*test)(const char *node, struct err *err), struct err *err)
+{
+	char pattern[64], part[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
+	glob_t holders = { 0 };
+	int pass;
+
+	snprintf(pattern, sizeof pattern, "/sys/dev/block/%s/holders/*/dev", number);
+	pass = glob(pattern, GLOB_ERR, NULL, &holders) == 0;
+	for (size_t i = 0; i < holders.gl_pathc; i++)
+		pass &= attribute_read(number, strstr(holders.gl_pathv[i], "holders/"), part,
+				       sizeof part) &&
+			device_is_mapped_partition(part) && device_node(part, node) == 0 &&
+			test(node, err) == 0;
+	globfree(&holders);
+	return pass;
+}
+
 uint64_t device_sequence(const char *number)
 {
 	char text[32];
@@ -162,6 +191,10 @@ static int is_part_of(dev_t part, const char *number)
 	char own[DEVICE_NUMBER_BYTES], text[DEVICE_NUMBER_BYTES];
 
 	device_number_print(part, own);
+	if (device_is_mapped_partition(own)) {
+		snprintf(text, sizeof text, "%s", number);
+		return device_lies_on(own, &text, 1);
+	}
 	return strcmp(own, number) == 0 ||
 	       (attribute_read(own, "partition", text, sizeof text) &&
 		attribute_read(own, "../dev", text, sizeof text) && strcmp(text, number) == 0);
@@ -318,7 +351,7 @@ int device_has_no_loop(const char *path, const char *number, struct err *err)
 		     : 0;
 }
 
-int device_is_free(const char *path, struct err *err)
+static int node_is_free(const char *path, struct err *err)
 {
 	int fd = open(path, O_RDONLY | O_EXCL | O_CLOEXEC | O_NONBLOCK);
 
@@ -339,6 +372,30 @@ int device_is_free(const char *path, struct err *err)
 		return err_set(err, RC_INTERNAL, "check memory and the limit of open files",
 			       "%s: may be in use on this node: %s", path, strerror(errno));
 	return err_set(err, RC_UNREACHABLE, "check the device", "%s: %s", path, strerror(errno));
+}
+
+/* The device mapper claims a disk for its partitions, and then nobody else can. */
+int device_is_free(const char *path, struct err *err)
+{
+	char number[DEVICE_NUMBER_BYTES];
+	struct err why, ignored;
+
+	if (node_is_free(path, &why) == 0 ||
+	    (why.rc == RC_BUSY && device_number(path, number, &ignored) == 0 &&
+	     mapped_partitions_pass(number, node_is_free, &ignored)))
+		return 0;
+	*err = why;
+	return err->rc;
+}
+
+/* The kernel looks for a claim before it asks the driver. */
+int device_is_dead(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_EXCL | O_CLOEXEC | O_NONBLOCK);
+
+	if (fd >= 0)
+		close(fd);
+	return fd < 0 && errno == ENXIO;
 }
 
 int device_may_be_used(const char *path, struct err *err)
@@ -381,10 +438,16 @@ static int caches_each(const char *path, int (*flush)(const char *path, struct e
 {
 	char number[DEVICE_NUMBER_BYTES], pattern[64];
 	glob_t found = { 0 };
+	struct err mapped = { 0 };
 	int rc = 0;
 
 	if (device_number(path, number, err))
 		return err->rc = RC_UNREACHABLE;
+	mapped_partitions_pass(number, flush, &mapped);
+	if (mapped.rc) {
+		*err = mapped;
+		return err->rc;
+	}
 	snprintf(pattern, sizeof pattern, "/sys/dev/block/%s/*/partition", number);
 	glob(pattern, 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc && rc == 0; i++) {

@@ -38,6 +38,9 @@ void device_identity(const char *number, char id[DISK_ID_BYTES]);
 /* Is it one of the device mapper? */
 int device_is_mapped(const char *number);
 
+/* Is it one that kpartx has made of a multipath device? For use and cache it counts like a partition of the kernel. */
+int device_is_mapped_partition(const char *number);
+
 /* A number is reused, the sequence number of its disk ("diskseq") is not. 0: unknown, as before Linux 5.15.
  * This call never waits. */
 uint64_t device_sequence(const char *number);
@@ -77,6 +80,9 @@ int device_is_free(const char *path, struct err *err);
 
 /* The same, but a device that is missing or dead gives 0: it takes no writes. */
 int device_may_be_used(const char *path, struct err *err);
+
+/* Is it unclaimed, and does its driver refuse to open it? So it is with a disk that is offline. */
+int device_is_dead(const char *path);
 
 /* Write what this node's memory has for it and its partitions, and forget what it has read: another node writes
  * there. The kernel does that only when nobody has it open. 0; RC_PRIVILEGE; RC_UNREACHABLE. */

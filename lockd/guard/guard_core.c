@@ -332,6 +332,16 @@ static void take_go_on(struct guard_core *core, struct guard_out *out)
 }
 
 /* A disk that does not answer delays the answer no longer than the patience. The release goes on without it. */
+/* In a cluster a keeper waits for a minute, and then gives up its node. A dead disk must not cost that. */
+static uint32_t release_ms(const struct guard_core *core)
+{
+	enum { CLUSTER_MOST_MS = 45000 };
+
+	return core->config.keeps_reserved && core->config.patience_ms > CLUSTER_MOST_MS
+		       ? CLUSTER_MOST_MS
+		       : core->config.patience_ms;
+}
+
 static void release_go_on(struct guard_core *core, struct guard_out *out)
 {
 	unsigned seen = 0;
@@ -373,8 +383,7 @@ void guard_core_step(struct guard_core *core, const struct guard_event *event,
 		take_begin(core, event, out);
 		break;
 	case GUARD_EVENT_RELEASE:
-		stage_begin(core, GUARD_RELEASING,
-			    mono_add_ms(core->now, core->config.patience_ms));
+		stage_begin(core, GUARD_RELEASING, mono_add_ms(core->now, release_ms(core)));
 		if (event->is_fenced && core->memory.is_dirty)
 			ejected(core, GUARD_ALL_DISKS, 0, out);
 		break;

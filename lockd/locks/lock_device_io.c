@@ -98,7 +98,8 @@ static void inner_try(const char *folder, const char *mark, int signal, int deep
 		if (entry->d_name[0] == '.' || line_read(path, mark, number, sizeof number))
 			continue;
 		device_try(path, signal, deep, depth + 1);
-		holder_end(path, entry->d_name);
+		if (!device_is_mapped_partition(number))
+			holder_end(path, entry->d_name);
 	}
 	if (open)
 		closedir(open);
@@ -169,13 +170,22 @@ static void unmounts_wait(void)
 /* 0: it is free, and written. */
 static int device_finish(const char *path, const char *number, struct err *err)
 {
+	int is_dead;
+
 	if (device_has_no_loop(path, number, err))
 		return err->rc;
 	step_tell(LOCK_DEVICE_DISK);
 	/* If a process still has the device open, the kernel has not written its cache yet. */
 	err->rc = device_is_free(path, err) ? err->rc : device_flush(path, err);
+	is_dead = err->rc == RC_UNREACHABLE && device_is_dead(path);
 	step_tell(LOCK_DEVICE_SEARCH);
-	return err->rc;
+	if (!is_dead)
+		return err->rc;
+	/* S5: no dirty page may wait for its return. Only this reaches the cache of what cannot be opened. */
+	sync();
+	daemon_log(DAEMON_WARN, "%s: is dead, and counts as free; its last writes may be lost",
+		   path);
+	return err->rc = 0;
 }
 
 /* Like device_finish(), also when the path is gone. RC_BUSY only for a device that is known to be the lock's. */

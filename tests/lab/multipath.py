@@ -60,15 +60,19 @@ node.conn[0].timeo.login_timeout = 5
 """
 
 
-def hardware(lab, target):
-    """Arguments of lab.guest()."""
+def files(lab):
+    """Of a guest that runs multipathd."""
     # Whoever cancels a thread loads it, and ldd does not know.
     unwinder = subprocess.check_output(["gcc", "-print-file-name=libgcc_s.so.1"], text=True)
     with open(unwinder.strip(), "rb") as library:
-        files = {**lab.unpacked(FILES), "/lib/libgcc_s.so.1": library.read(),
-                 "/lib/udev/rules.d/50-serial.rules": RULES, "/etc/multipath.conf": MULTIPATH_CONF,
-                 "/etc/iscsi/iscsid.conf": ISCSID_CONF}
-    return {"memory_mib": 384, "files": files,
+        return {**lab.unpacked(FILES), "/lib/libgcc_s.so.1": library.read(),
+                "/lib/udev/rules.d/50-serial.rules": RULES, "/etc/multipath.conf": MULTIPATH_CONF,
+                "/etc/iscsi/iscsid.conf": ISCSID_CONF}
+
+
+def hardware(lab, target):
+    """Arguments of lab.guest()."""
+    return {"memory_mib": 384, "files": files(lab),
             "networks": {net: f"{lio.address(n, 2)}/24" for n, net in enumerate(target.networks)}}
 
 

@@ -43,6 +43,8 @@ ExecStop=/bin/sh -c 'echo "%N stops, daemons: [$$(pidof clusterd lockd)]" >/dev/
 class Pair:
     """The cluster, formed. The service runs on b, and waits on a."""
 
+    memory_mib = 384
+
     def __init__(self, lab, options, member_seconds=MEMBER_SECONDS, bmcs=False, luns=(), files=(), programs=()):
         self.lab, self.files, self.programs = lab, dict(files), programs
         self.networks = [lab.network("one"), lab.network("two")]
@@ -73,7 +75,7 @@ class Pair:
         files = {"/etc/boot": BOOT, "/bin/work": WORK, **service_manager.files(),
                  **{f"{service_manager.UNITS}/{name}": text for name, text in units.items()}, **self.files}
         return self.lab.guest(
-            "ab"[number - 1], watchdogs=["i6300esb"], modules=["i6300esb", "crc32c_generic", "ext4"], memory_mib=384,
+            "ab"[number - 1], watchdogs=["i6300esb"], modules=["i6300esb", "crc32c_generic", "ext4"], memory_mib=self.memory_mib,
             disks=[lock, own, *luns], files=files, host_network=bmcs,
             networks={network: f"10.{index}.0.{number}/24" for index, network in enumerate(self.networks, 1)},
             programs=["systemd", "systemctl", "sockline", *["fence_ipmi"] * bmcs, *self.programs])

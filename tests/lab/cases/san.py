@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A package on two machines (pair.py) that name and map their disks as Debian does: by udev, multipathd and kpartx."""
+
+import multipath
+import service_manager
+from lab import case
+from pair import PATIENCE, Pair
+
+RULES = "/lib/udev/rules.d/"
+UDEV = ["/sbin/lvm", "/sbin/dmsetup", "/bin/udevadm", "/lib/udev/scsi_id",
+        *(RULES + name for name in ("55-dm*", "56-lvm*", "60-block*", "60-persistent-storage.rules", "95-dm*"))]
+KPARTX = ["/sbin/kpartx", "/lib/udev/kpartx_id", RULES + "56-dm-*", RULES + "60-kpartx*"]
+FILES = {
+    "/etc/fstab": "",
+    "/etc/lvm/lvm.conf": 'global { system_id_source = "uname" }\nactivation { monitoring = 0 }\n',
+    "/usr/libexec/holdfast/compat/cmcluster.conf": (service_manager.SOURCE / "failover/compat/cmcluster.conf").read_text(),
+}
+FORMAT = "mkfs.ext4 -q /dev/vg/rows && lvm vgchange -an vg"
+ADD = "holdfast package add db --node b --node a --vg vg --fs /dev/vg/rows:/srv/db --set script_log_file=/run/log.txt"
+
+
+class Stock(Pair):
+    """udev runs, and no service yet."""
+
+    memory_mib = 640
+
+    def __init__(self, lab, luns, files):
+        super().__init__(lab, "--watchdog 60", luns=luns, files={**FILES, **lab.unpacked(UDEV), **files},
+                         programs=["fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount", "blkid", "realpath"])
+
+    def booted(self, guest):
+        super().booted(guest)
+        run(guest, """module dm_mod; mkdir -p /run/lock /etc/multipath
+            ln -s holdfast /usr/sbin/cmapplyconf; ln -s udevadm /bin/systemd-udevd
+            systemd-udevd --daemon >/dev/null 2>&1; udevadm trigger -s block -c add; udevadm settle""")
+
+    def serve(self):
+        pass
+
+    def on_both(self, command):
+        for guest in (self.a, self.b):
+            run(guest, command)
+
+    def check_moves(self):
+        """From b, and back."""
+        run(self.b, "echo one >/srv/db/rows && holdfast package move db a")
+        run(self.a, "echo two >>/srv/db/rows && holdfast package move db b")
+        self.lab.check(self.b.fetch("/srv/db/rows") == b"one\ntwo\n", "it moves there and back with its data")
+
+
+def run(guest, command):
+    return guest.run(command, within=PATIENCE).out
+
+
+@case("a package on a partition of a multipath device moves, and holdfast pr reads that device", bound=900, guests=2)
+def partition(lab):
+    pair = Stock(lab, [lab.lun(64)] * 2, {**multipath.files(lab), **lab.unpacked(KPARTX)})
+    a, b = pair.a, pair.b
+    for guest in (a, b):
+        guest.start("module dm-round-robin; exec multipathd -d -s", name="multipathd")
+    pair.on_both("until ls /dev/mapper/3*; do sleep 1; done")
+    disk = run(a, "ls /dev/mapper/3*").strip()
+    run(a, rf"printf 'n\np\n1\n\n\nw\n' | fdisk {disk}; sync")
+    pair.on_both(f"kpartx -a -p -part {disk}")
+    run(a, f"lvm vgcreate vg {disk}-part1 && lvm lvcreate -L 32M -n rows vg && {FORMAT}")
+    lab.check("keeps no writer out" not in run(a, f"{ADD} --disk {disk} -- /bin/work 2>&1"), "the guard is trusted")
+    pair.check_moves()
+    run(a, f"holdfast pr keys {disk} && holdfast package stop db")
+    run(b, f"dmsetup create user --table '0 8 linear {disk}-part1 0'")
+    lab.check("is in use" in run(b, "! holdfast lock run db -- true 2>&1"), "a partition that is in use bars the lock")
+    run(b, f"dmsetup remove user && holdfast lock run db -- dmsetup create user --table '0 8 linear {disk}-part1 0'")
+    left = run(b, "dmsetup ls")
+    lab.check("user" not in left and "part1" in left, "a release ends the user of a partition, and not the partition")
+
+
+@case("a disk keeps its name through an outage; a dead half of a mirror is retired without a reset", bound=900, guests=2)
+def mirror(lab):
+    pair = Stock(lab, [lab.lun(64), lab.lun(64)], lab.modules(["dm_raid", "raid1"]))
+    a, b = pair.a, pair.b
+    pair.on_both("module raid1; module dm_raid")
+    sound, dead = run(a, "ls /dev/disk/by-id/wwn-*").split()
+    state = f"/sys/block/$(basename $(realpath {dead}))/device/state"
+    run(a, f"lvm vgcreate vg {sound} {dead} && lvm lvcreate --type raid1 --nosync -L 32M -n rows vg && {FORMAT}")
+    run(a, f"{ADD} --disk {sound} --disk {dead} -- /bin/work")
+    began = lab.now()
+    pair.on_both(f"echo offline >{state}")
+    for guest in (a, b):
+        guest.wait_mark("data disk .* is lost", within=PATIENCE, after=began)
+    run(b, "lvm vgreduce --removemissing --force vg && lvm lvconvert -y -m0 vg/rows && holdfast package stop db")
+    pair.on_both(f"udevadm settle; test -b {dead}")
+    run(b, f"umask 077; grep -v {dead} /var/lib/holdfast/cluster.conf >/root/next.conf && cmapplyconf -f -C /root/next.conf")
+    run(b, "until holdfast package start db -n b; do sleep 5; done")
+    pair.check_moves()
