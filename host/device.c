@@ -298,6 +298,23 @@ int device_is_below_another(const char *number)
 	return is_below;
 }
 
+int device_has_holder(const char *number)
+{
+	char pattern[80], holder[DEVICE_NUMBER_BYTES];
+	const int head = snprintf(pattern, sizeof pattern, "/sys/dev/block/%s/", number);
+	glob_t found = { 0 };
+	int has_one = 0;
+
+	snprintf(pattern + head, sizeof pattern - (size_t)head, "{.,*[0-9]}/holders/*/dev");
+	glob(pattern, GLOB_BRACE, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		has_one |= attribute_read(number, found.gl_pathv[i] + head, holder,
+					  sizeof holder) &&
+			   (!device_is_mapped_partition(holder) || device_has_holder(holder));
+	globfree(&found);
+	return has_one;
+}
+
 /* The device behind a loop device or its file, 0: none. `file` may be gone or of another namespace, so it
  * comes second. */
 static dev_t loop_backing(int fd, const char *file)
@@ -310,7 +327,9 @@ static dev_t loop_backing(int fd, const char *file)
 	return stat(file, &found) == 0 && S_ISBLK(found.st_mode) ? found.st_rdev : 0;
 }
 
-int device_loops_each(const char *number, device_loop_found *found, void *context)
+/* `files`: a pattern for the backing files that are looked at. */
+static int loops_each(const char *number, const char *files, device_loop_found *found,
+		      void *context)
 {
 	DIR *folder = opendir("/sys/block");
 	const struct dirent *entry;
@@ -326,6 +345,8 @@ int device_loops_each(const char *number, device_loop_found *found, void *contex
 		if (file_read(path, file, sizeof file) <= 0)
 			continue;
 		file[strcspn(file, "\n")] = '\0';
+		if (fnmatch(files, file, FNM_EXTMATCH))
+			continue;
 		snprintf(path, sizeof path, "/dev/%s", entry->d_name);
 		fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 		is_on_it = is_part_of(loop_backing(fd, file), number);
@@ -339,16 +360,35 @@ int device_loops_each(const char *number, device_loop_found *found, void *contex
 	return count;
 }
 
-int device_has_no_loop(const char *path, const char *number, struct err *err)
+int device_loops_each(const char *number, device_loop_found *found, void *context)
 {
-	const int count = device_loops_each(number, NULL, NULL);
+	return loops_each(number, "*", found, context);
+}
 
+static int loops_judge(const char *path, int count, struct err *err)
+{
 	if (count < 0)
 		return err_set(err, RC_UNREACHABLE, "mount sysfs", "/sys/block: %s",
 			       strerror(errno));
 	return count ? err_set(err, RC_BUSY, "detach it; see losetup --list",
 			       "%s: a loop device uses it on this node", path)
 		     : 0;
+}
+
+int device_has_no_loop(const char *path, const char *number, struct err *err)
+{
+	return loops_judge(path, device_loops_each(number, NULL, NULL), err);
+}
+
+int device_loop_check(const char *path, struct err *err)
+{
+	char number[DEVICE_NUMBER_BYTES], real[PATH_MAX], files[PATH_MAX + 32];
+	struct err ignored;
+
+	if (device_number(path, number, &ignored))
+		return 0;
+	snprintf(files, sizeof files, "@(/dev/!(shm/*)|%s)", realpath(path, real) ?: "");
+	return loops_judge(path, loops_each(number, files, NULL, NULL), err);
 }
 
 static int node_is_free(const char *path, struct err *err)
@@ -386,16 +426,6 @@ int device_is_free(const char *path, struct err *err)
 		return 0;
 	*err = why;
 	return err->rc;
-}
-
-/* The kernel looks for a claim before it asks the driver. */
-int device_is_dead(const char *path)
-{
-	const int fd = open(path, O_RDONLY | O_EXCL | O_CLOEXEC | O_NONBLOCK);
-
-	if (fd >= 0)
-		close(fd);
-	return fd < 0 && errno == ENXIO;
 }
 
 int device_may_be_used(const char *path, struct err *err)
@@ -470,6 +500,48 @@ int device_flush(const char *path, struct err *err)
 int device_refresh(const char *path, struct err *err)
 {
 	return caches_each(path, node_refresh, err);
+}
+
+/* A page whose write has failed is not written again. */
+static int node_drop(const char *path, struct err *err)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	const int failed = fd < 0 || ioctl(fd, BLKFLSBUF, 0);
+
+	if (fd >= 0)
+		close(fd);
+	return failed ? err_set(err, RC_UNREACHABLE, NULL, "%s: keeps its cache", path) : 0;
+}
+
+/* By a process. The link of an O_PATH descriptor has no permissions. */
+static int may_be_open(const char *number)
+{
+	glob_t all = { 0 };
+	int is_open = glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, &all) != 0;
+	struct statx file;
+	struct stat link;
+
+	for (size_t i = 0; i < all.gl_pathc && !is_open; i++)
+		is_open = statx(AT_FDCWD, all.gl_pathv[i], AT_STATX_DONT_SYNC, STATX_TYPE, &file) ==
+				  0 &&
+			  S_ISBLK(file.stx_mode) &&
+			  is_part_of(makedev(file.stx_rdev_major, file.stx_rdev_minor), number) &&
+			  lstat(all.gl_pathv[i], &link) == 0 && link.st_mode & S_IRWXU;
+	globfree(&all);
+	return is_open;
+}
+
+/* The cache of what cannot be opened is out of reach. It ends with the last close. */
+int device_write_off(const char *path, const char *number)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	struct err ignored;
+
+	if (fd < 0)
+		return errno == ENXIO && !may_be_open(number);
+	close(fd);
+	return device_is_free(path, &ignored) == 0 && device_answers(path, &ignored) &&
+	       caches_each(path, node_drop, &ignored) == 0;
 }
 
 int device_answers(const char *path, struct err *err)

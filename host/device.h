@@ -61,6 +61,9 @@ int device_loops_each(const char *number, device_loop_found *found, void *contex
 /* 0: no loop device is on it; RC_BUSY; RC_UNREACHABLE. `path` is for the message. */
 int device_has_no_loop(const char *path, const char *number, struct err *err);
 
+/* The same for loop devices that were made of this node, or of one in /dev. It waits for no file system. What is missing gives 0. */
+int device_loop_check(const char *path, struct err *err);
+
 /* Does all of the device lie on these disks, through partitions, volumes and arrays? This call never waits. */
 int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count);
 
@@ -75,14 +78,17 @@ void devices_on_each(char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,
 /* Is another device made of it, or of its disk? So it is with a path of a multipath device. This call never waits. */
 int device_is_below_another(const char *number);
 
+/* Is a volume or an array made of it, or of one of its partitions? This call never waits. */
+int device_has_holder(const char *number);
+
 /* 0: nothing claims it; RC_BUSY; RC_UNREACHABLE; RC_PRIVILEGE; RC_INTERNAL: this machine lacks the memory or descriptors to ask. */
 int device_is_free(const char *path, struct err *err);
 
 /* The same, but a device that is missing or dead gives 0: it takes no writes. */
 int device_may_be_used(const char *path, struct err *err);
 
-/* Is it unclaimed, and does its driver refuse to open it? So it is with a disk that is offline. */
-int device_is_dead(const char *path);
+/* After RC_UNREACHABLE of device_is_free() or device_flush(). Returns whether it is dead, and no dirty page waits for its return (S5). */
+int device_write_off(const char *path, const char *number);
 
 /* Write what this node's memory has for it and its partitions, and forget what it has read: another node writes
  * there. The kernel does that only when nobody has it open. 0; RC_PRIVILEGE; RC_UNREACHABLE. */

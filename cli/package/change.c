@@ -208,12 +208,24 @@ static const char *halt_find(const char *text, const char *name)
 	return halt;
 }
 
+/* Where the last copy begins in a log. One that was refused its lock has never said "starting". */
+static const char *copy_find(const char *text, const char *name)
+{
+	char halted[128];
+
+	snprintf(halted, sizeof halted, " package %s is halted", name);
+	for (const char *at; (at = strstr(text, halted)) && (at = strchr(at, '\n')) && at[1];)
+		text = at + 1;
+	return text;
+}
+
 static void log_tell(struct admin *admin, const char *name, const char *node)
 {
 	struct err err = { 0 };
 	json_t *answer = packages_pages(
 		"package-log", json_pack("{s:s, s:s}", "name", name, "on", node), "", &err);
-	const char *text = member_text(answer, "text"), *end = halt_find(text, name), *line = end;
+	const char *text = copy_find(member_text(answer, "text"), name);
+	const char *end = halt_find(text, name), *line = end;
 
 	for (int count = 0; line > text; line--)
 		if (line[-1] == '\n' && count++ == LOG_LINES)

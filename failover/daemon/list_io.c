@@ -283,9 +283,10 @@ void list_outdated_run(struct rpc_call *call)
 	rpc_call_ok(call, json_pack("{s:o}", "names", names));
 }
 
-/* A service or a disk that is in use though the package has no copy here. It only looks at /run, /dev and /proc. */
+/* A service or a disk that is in use though the package has no copy here. It only looks at /run, /dev, /sys and /proc. */
 static json_t *stray_find(const struct package *package)
 {
+	const struct cluster_conf *conf = packaged.world.conf;
 	char number[DEVICE_NUMBER_BYTES], point[PATH_MAX];
 
 	for (unsigned r = 0; r < package->resources_count; r++) {
@@ -299,6 +300,11 @@ static json_t *stray_find(const struct package *package)
 		    mounted_find(number, point, sizeof point))
 			return json_sprintf("disk %.100s is mounted", use.device);
 	}
+	for (unsigned g = 0; g < conf->guards_count; g++)
+		if (strcmp(conf->guards[g].lock, package->name) == 0 &&
+		    device_name_number(conf->guards[g].url, number) && device_has_holder(number))
+			return json_sprintf("disk %.100s has an active volume or array",
+					    conf->guards[g].url);
 	return NULL;
 }
 

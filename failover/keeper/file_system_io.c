@@ -270,7 +270,7 @@ static int device_prepare(const char *name, const char *source, struct err *err)
 		return err_set(err, rc, "unmount it, and take it out of /etc/fstab",
 			       "%s: is mounted or used elsewhere on this node", name);
 	/* This node may have read it while another one wrote. */
-	return rc ?: device_refresh(source, err) ?: storage_bearer_check(name, source, err);
+	return rc ?: device_loop_check(source, err) ?: device_refresh(source, err) ?: storage_bearer_check(name, source, err);
 }
 
 /* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */

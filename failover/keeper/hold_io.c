@@ -131,12 +131,23 @@ static int devices_are_free(void)
 		if (!device_may_be_used(paths[i], &err))
 			continue;
 		err_set(&hold.why, RC_BUSY,
-			"unmount it; for a volume group use vgchange -an, and --setautoactivation "
-			"n",
+			"see lsblk, and unmount it; for a volume group use vgchange -an, and "
+			"--setautoactivation n",
 			"%s", err.text);
 		return 0;
 	}
 	return 1;
+}
+
+/* A loop device claims nothing. In a release lockd ends it. */
+static int devices_have_loop(void)
+{
+	const char *paths[CLUSTER_GUARDS_MAX];
+
+	for (unsigned i = storage_devices(hold.keeper, paths); i-- > 0;)
+		if (device_loop_check(paths[i], &hold.why))
+			return 1;
+	return 0;
 }
 
 static unsigned devices_present(const char *paths[CLUSTER_GUARDS_MAX])
@@ -565,7 +576,7 @@ int hold_begin(const struct keeper *keeper, struct err *err)
 	if (wish_set(keeper, WISH_HOLD, err))
 		return err->rc;
 	/* What uses a disk now has stale caches, and the release would end it. */
-	if (hold.mark == MARK_NONE && !devices_are_free()) {
+	if (hold.mark == MARK_NONE && (!devices_are_free() || devices_have_loop())) {
 		end_as(HOLD_NONE);
 		*err = hold.why;
 		return err->rc;

@@ -196,6 +196,17 @@ static int is_of_package(pid_t pid)
 	return is_inside;
 }
 
+/* S11: a loop device claims nothing. lockd ends those on guarded disks. */
+static int loop_check(const struct keeper *keeper, const struct taken *taken, struct err *err)
+{
+	char node[DEVICE_NODE_BYTES];
+
+	if (!taken->number[0] || device_is_gone(taken->number, taken->sequence) ||
+	    device_node(taken->number, node) || storage_is_guarded(keeper, node))
+		return 0;
+	return device_loop_check(node, err);
+}
+
 int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err)
 {
 	const uint64_t rounds = GRACE_ROUNDS +
@@ -231,5 +242,5 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 			taken_copies_detach(taken);
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
-	return 0;
+	return loop_check(keeper, taken, err);
 }

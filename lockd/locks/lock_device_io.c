@@ -167,22 +167,17 @@ static void unmounts_wait(void)
 	step_tell(LOCK_DEVICE_SEARCH);
 }
 
-/* 0: it is free, and written. */
+/* 0: it is free, and written or dead. */
 static int device_finish(const char *path, const char *number, struct err *err)
 {
-	int is_dead;
-
 	if (device_has_no_loop(path, number, err))
 		return err->rc;
 	step_tell(LOCK_DEVICE_DISK);
 	/* If a process still has the device open, the kernel has not written its cache yet. */
 	err->rc = device_is_free(path, err) ? err->rc : device_flush(path, err);
-	is_dead = err->rc == RC_UNREACHABLE && device_is_dead(path);
 	step_tell(LOCK_DEVICE_SEARCH);
-	if (!is_dead)
+	if (err->rc != RC_UNREACHABLE || !device_write_off(path, number))
 		return err->rc;
-	/* S5: no dirty page may wait for its return. Only this reaches the cache of what cannot be opened. */
-	sync();
 	daemon_log(DAEMON_WARN, "%s: is dead, and counts as free; its last writes may be lost",
 		   path);
 	return err->rc = 0;

@@ -881,3 +881,28 @@ stop_while_opens_fail() {
 	run ! validate 'fs_name /srv/lun:1' "fs_directory /run/$P"
 	[[ $output == *'No such file'* ]]
 }
+
+@test "S11: a loop device on its disk fails a stop, and bars a start" {
+	local device held above
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	loop_put() {
+		local loop
+		loop=$(losetup --find --show "$device")
+		exec {above}<"$loop"
+		losetup --detach "$loop"
+	}
+	start "fs_name $device" 'fs_directory /run/looped' 'fs_type ext4'
+	await 'running*'
+	loop_put
+	ask tell halted
+	await 'blocked*loop device*'
+	exec {above}<&-
+	await 'halted*'
+	loop_put
+	start "fs_name $device" 'fs_directory /run/looped' 'fs_type ext4'
+	await 'halted*loop device*'
+	exec {above}<&- {held}<&-
+}

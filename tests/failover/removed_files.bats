@@ -85,6 +85,7 @@ has_given_up() { nodes ask "$1" packages-here | jq -e '.unkept == ["db"]'; }
 	on b rm -r /run/holdfast/packages/db
 	nodes restart b packaged
 	eventually has_given_up b
+	nodes ask b packages-by-hand | jq -e '.names == ["db"]'
 	on a cmruncl -f -n a --timeout 15 </dev/null || true
 	eventually is_detached_on a b
 	[ "$(wc -l <starts)" = 2 ]

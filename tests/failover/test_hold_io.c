@@ -28,7 +28,7 @@
 enum { PATIENCE_MS = 60000 };
 
 static char mark[16] = "held", packages[] = "/tmp/hold.XXXXXX", own[64];
-static int is_mounted = 1, is_full, frees;
+static int is_mounted = 1, is_full, has_loop, frees;
 
 /* The tool fails once, and then prints "done". */
 int program_find(const char *name, char path[PATH_MAX], struct err *err)
@@ -45,6 +45,11 @@ int program_find(const char *name, char path[PATH_MAX], struct err *err)
 int device_may_be_used(const char *path, struct err *err)
 {
 	return is_mounted ? err_set(err, RC_BUSY, NULL, "%s: is in use", path) : 0;
+}
+
+int device_loop_check(const char *path, struct err *err)
+{
+	return has_loop ? err_set(err, RC_BUSY, NULL, "%s: has a loop device", path) : 0;
 }
 
 void keeper_say(const char *fmt, ...)
@@ -285,6 +290,23 @@ static void the_mark_outlasts_a_revocation(void **state)
 	close(client);
 }
 
+static void a_loop_device_bars_the_lock(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static struct cluster_conf conf = { .guards_count = 1, .guards[0].lock = "db" };
+	static const struct keeper keeper = { .package = &package,
+					      .conf = &conf,
+					      .group = "group" };
+	struct err why;
+
+	(void)state;
+	mark[0] = '\0';
+	is_mounted = 0;
+	has_loop = 1;
+	assert_int_equal(hold_begin(&keeper, &why), RC_BUSY);
+	has_loop = 0;
+}
+
 static int folders_make(void **state)
 {
 	(void)state;
@@ -311,6 +333,7 @@ int main(void)
 		cmocka_unit_test(the_next_keeper_only_resumes),
 		cmocka_unit_test(no_disk_leaves_the_care_of_lockd_without_a_mark),
 		cmocka_unit_test(the_mark_outlasts_a_revocation),
+		cmocka_unit_test(a_loop_device_bars_the_lock),
 	};
 
 	return cmocka_run_group_tests(tests, folders_make, folders_remove);

@@ -565,7 +565,11 @@ static void the_lease_stays_for_a_copy_whose_order_was_never_read(void **state)
 	machine_settle();
 	assert_false(has_left_lease);
 	order_put(COPY_RUNNING);
-	db->read_at = clock_now();
+	assert_int_equal(keeper_file_put("db", "report", ""), 0);
+	machine_read("db");
+	machine_settle();
+	assert_false(has_left_lease);
+	report_put(COPY_RUNNING);
 	machine_settle();
 	assert_true(has_left_lease);
 	packaged.clusterd.client = NULL;

@@ -41,6 +41,13 @@ class Stock(Pair):
         for guest in (self.a, self.b):
             run(guest, command)
 
+    def maps(self, count):
+        """Start multipathd. Returns its devices."""
+        for guest in (self.a, self.b):
+            guest.start("module dm-round-robin; exec multipathd -d -s", name="multipathd")
+        self.on_both(f"until [ $(ls /dev/mapper/3* | wc -l) = {count} ]; do sleep 1; done")
+        return run(self.a, "ls /dev/mapper/3*").split()
+
     def check_moves(self):
         """From b, and back."""
         run(self.b, "echo one >/srv/db/rows && holdfast package move db a")
@@ -56,15 +63,14 @@ def run(guest, command):
 def partition(lab):
     pair = Stock(lab, [lab.lun(64)] * 2, {**multipath.files(lab), **lab.unpacked(KPARTX)})
     a, b = pair.a, pair.b
-    for guest in (a, b):
-        guest.start("module dm-round-robin; exec multipathd -d -s", name="multipathd")
-    pair.on_both("until ls /dev/mapper/3*; do sleep 1; done")
-    disk = run(a, "ls /dev/mapper/3*").strip()
+    disk, = pair.maps(1)
     run(a, rf"printf 'n\np\n1\n\n\nw\n' | fdisk {disk}; sync")
     pair.on_both(f"kpartx -a -p -part {disk}")
     run(a, f"lvm vgcreate vg {disk}-part1 && lvm lvcreate -L 32M -n rows vg && {FORMAT}")
     lab.check("keeps no writer out" not in run(a, f"{ADD} --disk {disk} -- /bin/work 2>&1"), "the guard is trusted")
     pair.check_moves()
+    run(a, f"""set -e; holdfast status | grep -c 'active volume' | grep -x 0
+        dmsetup create user --table '0 8 linear {disk}-part1 0'; holdfast status | grep 'active volume'; dmsetup remove user""")
     run(a, f"holdfast pr keys {disk} && holdfast package stop db")
     run(b, f"dmsetup create user --table '0 8 linear {disk}-part1 0'")
     lab.check("is in use" in run(b, "! holdfast lock run db -- true 2>&1"), "a partition that is in use bars the lock")
@@ -73,17 +79,14 @@ def partition(lab):
     lab.check("user" not in left and "part1" in left, "a release ends the user of a partition, and not the partition")
 
 
-@case("a disk keeps its name through an outage; a dead half of a mirror is retired without a reset", bound=900, guests=2)
-def mirror(lab):
-    pair = Stock(lab, [lab.lun(64), lab.lun(64)], lab.modules(["dm_raid", "raid1"]))
+def retire(lab, pair, sound, dead, fault):
+    """The fault is a command in the dead disk's folder of sysfs."""
     a, b = pair.a, pair.b
     pair.on_both("module raid1; module dm_raid")
-    sound, dead = run(a, "ls /dev/disk/by-id/wwn-*").split()
-    state = f"/sys/block/$(basename $(realpath {dead}))/device/state"
     run(a, f"lvm vgcreate vg {sound} {dead} && lvm lvcreate --type raid1 --nosync -L 32M -n rows vg && {FORMAT}")
     run(a, f"{ADD} --disk {sound} --disk {dead} -- /bin/work")
     began = lab.now()
-    pair.on_both(f"echo offline >{state}")
+    pair.on_both(f"cd /sys/block/$(basename $(realpath {dead})) && {fault}")
     for guest in (a, b):
         guest.wait_mark("data disk .* is lost", within=PATIENCE, after=began)
     run(b, "lvm vgreduce --removemissing --force vg && lvm lvconvert -y -m0 vg/rows && holdfast package stop db")
@@ -91,3 +94,15 @@ def mirror(lab):
     run(b, f"umask 077; grep -v {dead} /var/lib/holdfast/cluster.conf >/root/next.conf && cmapplyconf -f -C /root/next.conf")
     run(b, "until holdfast package start db -n b; do sleep 5; done")
     pair.check_moves()
+
+
+@case("a disk keeps its name through an outage; a dead half of a mirror is retired without a reset", bound=900, guests=2)
+def mirror(lab):
+    pair = Stock(lab, [lab.lun(64), lab.lun(64)], lab.modules(["dm_raid", "raid1"]))
+    retire(lab, pair, *run(pair.a, "ls /dev/disk/by-id/wwn-*").split(), "echo offline >device/state")
+
+
+@case("so is a multipath device without a path, which still opens", bound=900, guests=2)
+def pathless(lab):
+    pair = Stock(lab, [lab.lun(64), lab.lun(64)] * 2, {**multipath.files(lab), **lab.modules(["dm_raid", "raid1"])})
+    retire(lab, pair, *pair.maps(2), "echo offline | tee slaves/*/device/state; multipathd disablequeueing map $(cat dm/name)")
