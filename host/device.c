@@ -327,7 +327,15 @@ static dev_t loop_backing(int fd, const char *file)
 	return stat(file, &found) == 0 && S_ISBLK(found.st_mode) ? found.st_rdev : 0;
 }
 
-/* `files`: a pattern for the backing files that are looked at. */
+static int loop_is_read_only(const char *name)
+{
+	char path[320], flag[4];
+
+	snprintf(path, sizeof path, "/sys/block/%s/ro", name);
+	return file_read(path, flag, sizeof flag) > 0 && flag[0] == '1';
+}
+
+/* `files`: only the writable ones whose backing files match this pattern are looked at. NULL: all. */
 static int loops_each(const char *number, const char *files, device_loop_found *found,
 		      void *context)
 {
@@ -345,7 +353,8 @@ static int loops_each(const char *number, const char *files, device_loop_found *
 		if (file_read(path, file, sizeof file) <= 0)
 			continue;
 		file[strcspn(file, "\n")] = '\0';
-		if (fnmatch(files, file, FNM_EXTMATCH))
+		if (files &&
+		    (fnmatch(files, file, FNM_EXTMATCH) || loop_is_read_only(entry->d_name)))
 			continue;
 		snprintf(path, sizeof path, "/dev/%s", entry->d_name);
 		fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -362,7 +371,7 @@ static int loops_each(const char *number, const char *files, device_loop_found *
 
 int device_loops_each(const char *number, device_loop_found *found, void *context)
 {
-	return loops_each(number, "*", found, context);
+	return loops_each(number, NULL, found, context);
 }
 
 static int loops_judge(const char *path, int count, struct err *err)
@@ -382,12 +391,14 @@ int device_has_no_loop(const char *path, const char *number, struct err *err)
 
 int device_loop_check(const char *path, struct err *err)
 {
-	char number[DEVICE_NUMBER_BYTES], real[PATH_MAX], files[PATH_MAX + 32];
+	char number[DEVICE_NUMBER_BYTES], real[PATH_MAX], files[PATH_MAX + 64];
 	struct err ignored;
 
 	if (device_number(path, number, &ignored))
 		return 0;
-	snprintf(files, sizeof files, "@(/dev/!(shm/*)|%s)", realpath(path, real) ?: "");
+	/* A name loses its "/dev" when the mount namespace ends in which it was opened. */
+	snprintf(files, sizeof files, "@(/dev/!(shm/*)|/*([!/])|/mapper/*|%s)",
+		 realpath(path, real) ?: "");
 	return loops_judge(path, loops_each(number, files, NULL, NULL), err);
 }
 

@@ -61,7 +61,8 @@ int device_loops_each(const char *number, device_loop_found *found, void *contex
 /* 0: no loop device is on it; RC_BUSY; RC_UNREACHABLE. `path` is for the message. */
 int device_has_no_loop(const char *path, const char *number, struct err *err);
 
-/* The same for loop devices that were made of this node, or of one in /dev. It waits for no file system. What is missing gives 0. */
+/* The same for writable ones that were made of this node, or of one in /dev. So it spares the file systems of most images.
+ * What is missing gives 0. */
 int device_loop_check(const char *path, struct err *err);
 
 /* Does all of the device lie on these disks, through partitions, volumes and arrays? This call never waits. */

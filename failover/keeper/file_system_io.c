@@ -497,7 +497,9 @@ int file_system_agent_check(const struct keeper *keeper, const struct resource *
 	if (!count)
 		return 0;
 	/* A server that is away for a while is for the agent to judge. */
-	return taken.number[0] ? top_check(&taken, stack, count, err) : noted_check(&taken, err);
+	if (!taken.number[0] && taken_is(&taken, &stack[count - 1]))
+		return noted_check(&taken, err);
+	return top_check(&taken, stack, count, err);
 }
 
 int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource)

@@ -219,7 +219,9 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 	dup2(log, STDERR_FILENO);
 	close(log);
 	mounts_spare(is_of_package);
-	for (uint64_t round = 0; remains_end(taken, signal, search); round += !mounts_late()) {
+	for (uint64_t round = 0;
+	     remains_end(taken, signal, search) || loop_check(keeper, taken, err);
+	     round += !mounts_late()) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
 				       "see whether its disk answers; look for a mount above it, "
@@ -242,5 +244,5 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 			taken_copies_detach(taken);
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
-	return loop_check(keeper, taken, err);
+	return 0;
 }

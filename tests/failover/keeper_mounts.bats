@@ -890,19 +890,34 @@ stop_while_opens_fail() {
 	losetup --detach "$device"
 	loop_put() {
 		local loop
-		loop=$(losetup --find --show "$device")
+		loop=$(unshare --mount losetup --find --show "$@" "$device")
 		exec {above}<"$loop"
 		losetup --detach "$loop"
 	}
-	start "fs_name $device" 'fs_directory /run/looped' 'fs_type ext4'
+	start "fs_name $device" 'fs_directory /run/looped' 'fs_type ext4' 'fs_umount_retry_count 0'
 	await 'running*'
 	loop_put
 	ask tell halted
-	await 'blocked*loop device*'
+	await 'blocked*stays in use*'
 	exec {above}<&-
 	await 'halted*'
 	loop_put
 	start "fs_name $device" 'fs_directory /run/looped' 'fs_type ext4'
 	await 'halted*loop device*'
+	finds 'in use' "fs_name $device" 'fs_directory /run/looped'
+	exec {above}<&-
+	loop_put --read-only
+	start "fs_name $device" 'fs_directory /run/looped' 'fs_type ext4'
+	await 'running*'
+	halt
 	exec {above}<&- {held}<&-
+}
+
+@test "a check of the agent Filesystem sees what covers a mount without a device" {
+	inside mkdir "/run/$P.source"
+	start 'agent_name x' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device /run/$P.source" \
+		"agent_parameter directory /run/$P" 'agent_parameter fstype none' 'agent_parameter options bind' 'agent_monitor_interval 1'
+	await 'running*'
+	inside mount -t tmpfs other "/run/$P"
+	eventually logged 'something else is mounted there'
 }
