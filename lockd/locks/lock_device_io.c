@@ -6,6 +6,8 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <fnmatch.h>
+#include <glob.h>
 #include <inttypes.h>
 #include <linux/dm-ioctl.h>
 #include <linux/loop.h>
@@ -85,6 +87,43 @@ static void holder_end(const char *folder, const char *name)
 
 static void device_try(const char *folder, int signal, int deep, unsigned depth);
 
+/* Of the mappings at FOLDER/BELOW, the first whose name matches. Returns whether there is one. */
+static int mapping_find(const char *folder, const char *below, const char *pattern,
+			char name[DM_NAME_LEN], char number[DEVICE_NUMBER_BYTES])
+{
+	char path[600];
+	glob_t all = { 0 };
+	int is_found = 0;
+
+	snprintf(path, sizeof path, "%s/%s", folder, below);
+	glob(path, 0, NULL, &all);
+	for (size_t i = 0; i < all.gl_pathc && !is_found; i++)
+		is_found = line_read(all.gl_pathv[i], "dm/name", name, DM_NAME_LEN) == 0 &&
+			   fnmatch(pattern, name, 0) == 0 &&
+			   line_read(all.gl_pathv[i], "dev", number, DEVICE_NUMBER_BYTES) == 0;
+	globfree(&all);
+	return is_found;
+}
+
+/* A snapshot of LVM stands on ORIGIN-real and on its own NAME-cow. Once removed, it would miss the writes to its origin.
+ * So the origin ends first. Returns whether it is still there. During a merge the origin itself stands on both. */
+static int origin_stays(const char *folder, const char *own, int signal, int deep, unsigned depth)
+{
+	char real[DM_NAME_LEN], name[DM_NAME_LEN], number[DEVICE_NUMBER_BYTES], origin[64];
+
+	if (!mapping_find(folder, "slaves/*", "*-cow", name, number) ||
+	    !mapping_find(folder, "slaves/*", "*-real", real, number))
+		return 0;
+	*strrchr(real, '-') = '\0';
+	if (!mapping_find(folder, "slaves/*/holders/*", real, name, number) ||
+	    strcmp(number, own) == 0)
+		return 0;
+	snprintf(origin, sizeof origin, "/sys/dev/block/%s", number);
+	device_try(origin, signal, deep, depth);
+	holder_end(origin, name);
+	return access(origin, F_OK) == 0;
+}
+
 /* Each entry of `folder` that has the file `mark`. */
 static void inner_try(const char *folder, const char *mark, int signal, int deep, unsigned depth)
 {
@@ -98,7 +137,8 @@ static void inner_try(const char *folder, const char *mark, int signal, int deep
 		if (entry->d_name[0] == '.' || line_read(path, mark, number, sizeof number))
 			continue;
 		device_try(path, signal, deep, depth + 1);
-		if (!device_is_mapped_partition(number))
+		if (!device_is_mapped_partition(number) &&
+		    !origin_stays(path, number, signal, deep, depth + 1))
 			holder_end(path, entry->d_name);
 	}
 	if (open)

@@ -106,3 +106,16 @@ def mirror(lab):
 def pathless(lab):
     pair = Stock(lab, [lab.lun(64), lab.lun(64)] * 2, {**multipath.files(lab), **lab.modules(["dm_raid", "raid1"])})
     retire(lab, pair, *pair.maps(2), "echo offline | tee slaves/*/device/state; multipathd disablequeueing map $(cat dm/name)")
+
+
+@case("a release ends a mounted origin before its snapshot, which so stays as it was", bound=900, guests=2)
+def snapshot(lab):
+    a = Stock(lab, [lab.lun(64), lab.lun(64)], lab.modules(["dm_snapshot"])).a
+    before = run(a, """set -e; { module dm_snapshot; mkdir /rows; lvm vgcreate vg /dev/sda /dev/sdb
+        lvm lvcreate -L 8M -n rows vg /dev/sda; mkfs.ext4 -q /dev/vg/rows
+        lvm lvcreate -s -pr -L 12M -n old vg/rows /dev/sdb; } >/dev/null 2>&1; md5sum /dev/vg/old""").strip()
+    for first, second in (("sda", "sdb"), ("sdb", "sda")):
+        run(a, f"lvm vgchange -an vg && holdfast lock run --device /dev/{first} --device /dev/{second} job -- "
+               "sh -c 'lvm vgchange -ay vg && mount /dev/vg/rows /rows && head -c 1000000 /dev/urandom >>/rows/new'")
+        lab.check("vg-" not in run(a, "dmsetup ls"), "no volume is left")
+        lab.check(before in run(a, "lvm vgchange -ay vg && md5sum /dev/vg/old"), f"it is unchanged if {first} is freed first")
