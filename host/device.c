@@ -12,6 +12,7 @@
 #include <limits.h>
 #include <linux/fs.h>
 #include <linux/loop.h>
+#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -335,9 +336,33 @@ static int loop_is_read_only(const char *name)
 	return file_read(path, flag, sizeof flag) > 0 && flag[0] == '1';
 }
 
-/* `files`: only the writable ones whose backing files match this pattern are looked at. NULL: all. */
-static int loops_each(const char *number, const char *files, device_loop_found *found,
-		      void *context)
+/* Such an image is on no disk of ours, and to ask its loop device would wait for its server. */
+static int file_is_served(const char *file)
+{
+	FILE *table = setmntent("/proc/self/mounts", "re");
+	char line[2 * PATH_MAX];
+	struct mntent mount;
+	size_t longest = 0;
+	int is_served = 0;
+
+	while (table && getmntent_r(table, &mount, line, sizeof line)) {
+		const size_t length = strlen(mount.mnt_dir);
+
+		if (length < longest || strncmp(file, mount.mnt_dir, length) != 0 ||
+		    !strchr("/", file[length]))
+			continue;
+		longest = length;
+		is_served = length > 1 && fnmatch("@(fuse|fuse.*|nfs|nfs4|cifs|smb3|ceph|9p)",
+						  mount.mnt_type, FNM_EXTMATCH) == 0;
+	}
+	if (table)
+		endmntent(table);
+	return is_served;
+}
+
+/* `files`: a pattern for the backing files that are looked at. */
+static int loops_each(const char *number, const char *files, enum loops which,
+		      device_loop_found *found, void *context)
 {
 	DIR *folder = opendir("/sys/block");
 	const struct dirent *entry;
@@ -353,8 +378,8 @@ static int loops_each(const char *number, const char *files, device_loop_found *
 		if (file_read(path, file, sizeof file) <= 0)
 			continue;
 		file[strcspn(file, "\n")] = '\0';
-		if (files &&
-		    (fnmatch(files, file, FNM_EXTMATCH) || loop_is_read_only(entry->d_name)))
+		if (fnmatch(files, file, FNM_EXTMATCH) || file_is_served(file) ||
+		    (which == LOOPS_WRITABLE && loop_is_read_only(entry->d_name)))
 			continue;
 		snprintf(path, sizeof path, "/dev/%s", entry->d_name);
 		fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -371,7 +396,7 @@ static int loops_each(const char *number, const char *files, device_loop_found *
 
 int device_loops_each(const char *number, device_loop_found *found, void *context)
 {
-	return loops_each(number, NULL, found, context);
+	return loops_each(number, "*", LOOPS_ALL, found, context);
 }
 
 static int loops_judge(const char *path, int count, struct err *err)
@@ -389,7 +414,7 @@ int device_has_no_loop(const char *path, const char *number, struct err *err)
 	return loops_judge(path, device_loops_each(number, NULL, NULL), err);
 }
 
-int device_loop_check(const char *path, struct err *err)
+int device_loop_check(const char *path, enum loops which, struct err *err)
 {
 	char number[DEVICE_NUMBER_BYTES], real[PATH_MAX], files[PATH_MAX + 64];
 	struct err ignored;
@@ -399,7 +424,7 @@ int device_loop_check(const char *path, struct err *err)
 	/* A name loses its "/dev" when the mount namespace ends in which it was opened. */
 	snprintf(files, sizeof files, "@(/dev/!(shm/*)|/*([!/])|/mapper/*|%s)",
 		 realpath(path, real) ?: "");
-	return loops_judge(path, loops_each(number, files, NULL, NULL), err);
+	return loops_judge(path, loops_each(number, files, which, NULL, NULL), err);
 }
 
 static int node_is_free(const char *path, struct err *err)

@@ -54,16 +54,17 @@ uint64_t device_writes(const char *number);
 
 /* Call `found` for each loop device on the device, a partition or a file of it. `name`: "loop3". `found` owns `fd`,
  * which keeps the loop device from being reused; -1: it cannot be opened. Returns how many there are, or -1.
- * `found` may be NULL. The call can wait for the file system of any loop device's file. */
+ * `found` may be NULL. The call can wait for the file system of any loop device's file, but for FUSE and NFS or their like. */
 typedef void device_loop_found(const char *name, int fd, void *context);
 int device_loops_each(const char *number, device_loop_found *found, void *context);
 
 /* 0: no loop device is on it; RC_BUSY; RC_UNREACHABLE. `path` is for the message. */
 int device_has_no_loop(const char *path, const char *number, struct err *err);
 
-/* The same for writable ones that were made of this node, or of one in /dev. So it spares the file systems of most images.
+/* The same for those that were made of this node, or of one in /dev. So it spares the file systems of most images.
  * What is missing gives 0. */
-int device_loop_check(const char *path, struct err *err);
+enum loops { LOOPS_WRITABLE, LOOPS_ALL };
+int device_loop_check(const char *path, enum loops which, struct err *err);
 
 /* Does all of the device lie on these disks, through partitions, volumes and arrays? This call never waits. */
 int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count);

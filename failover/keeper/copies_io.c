@@ -146,11 +146,12 @@ int storage_tag_is_free(const struct keeper *keeper, const char *tag, struct err
 	struct search search = { .tag = tag, .is_top_only = 1, .err = err };
 
 	if (guarded_search(keeper, &search) == 0 && search.found[0])
-		return device_is_free(search.found, err) ?: device_loop_check(search.found, err);
+		return device_is_free(search.found, err)
+			       ?: device_loop_check(search.found, LOOPS_WRITABLE, err);
 	if (bearers_list(tag, NULL, list, sizeof list, err))
 		return err->rc;
 	for (const char *path; (path = bearer_next(&rest));)
-		if (device_may_be_used(path, err) || device_loop_check(path, err))
+		if (device_may_be_used(path, err) || device_loop_check(path, LOOPS_WRITABLE, err))
 			return err->rc;
 	return 0;
 }

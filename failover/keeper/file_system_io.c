@@ -270,7 +270,7 @@ static int device_prepare(const char *name, const char *source, struct err *err)
 		return err_set(err, rc, "unmount it, and take it out of /etc/fstab",
 			       "%s: is mounted or used elsewhere on this node", name);
 	/* This node may have read it while another one wrote. */
-	return rc ?: device_loop_check(source, err) ?: device_refresh(source, err) ?: storage_bearer_check(name, source, err);
+	return rc ?: device_loop_check(source, LOOPS_WRITABLE, err) ?: device_refresh(source, err) ?: storage_bearer_check(name, source, err);
 }
 
 /* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */
@@ -497,7 +497,8 @@ int file_system_agent_check(const struct keeper *keeper, const struct resource *
 	if (!count)
 		return 0;
 	/* A server that is away for a while is for the agent to judge. */
-	if (!taken.number[0] && taken_is(&taken, &stack[count - 1]))
+	if (!taken.number[0] && mounted_visible(taken.point, stack, count) &&
+	    taken_is(&taken, &stack[count - 1]))
 		return noted_check(&taken, err);
 	return top_check(&taken, stack, count, err);
 }

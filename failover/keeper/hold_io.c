@@ -145,7 +145,7 @@ static int devices_have_loop(void)
 	const char *paths[CLUSTER_GUARDS_MAX];
 
 	for (unsigned i = storage_devices(hold.keeper, paths); i-- > 0;)
-		if (device_loop_check(paths[i], &hold.why))
+		if (device_loop_check(paths[i], LOOPS_ALL, &hold.why))
 			return 1;
 	return 0;
 }

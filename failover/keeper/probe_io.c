@@ -42,7 +42,8 @@ static int device_probe(const struct keeper *keeper, const char *device, struct 
 		rc = storage_tag_is_free(keeper, device, &ignored);
 	else if (file_system_is_exposed(device) || trust_mount_check(device, &ignored))
 		return 0;
-	else if (device_may_be_used(device, &ignored) || device_loop_check(device, &ignored))
+	else if (device_may_be_used(device, &ignored) ||
+		 device_loop_check(device, LOOPS_WRITABLE, &ignored))
 		rc = ignored.rc;
 	else if (device_link_tag(device, tag, sizeof tag))
 		rc = storage_tag_is_free(keeper, tag, &ignored);

@@ -204,7 +204,7 @@ static int loop_check(const struct keeper *keeper, const struct taken *taken, st
 	if (!taken->number[0] || device_is_gone(taken->number, taken->sequence) ||
 	    device_node(taken->number, node) || storage_is_guarded(keeper, node))
 		return 0;
-	return device_loop_check(node, err);
+	return device_loop_check(node, LOOPS_WRITABLE, err);
 }
 
 int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err)

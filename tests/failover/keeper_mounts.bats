@@ -915,9 +915,15 @@ stop_while_opens_fail() {
 
 @test "a check of the agent Filesystem sees what covers a mount without a device" {
 	inside mkdir "/run/$P.source"
-	start 'agent_name x' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device /run/$P.source" \
-		"agent_parameter directory /run/$P" 'agent_parameter fstype none' 'agent_parameter options bind' 'agent_monitor_interval 1'
-	await 'running*'
-	inside mount -t tmpfs other "/run/$P"
-	eventually logged 'something else is mounted there'
+	for cover in "/run/$P/db" "/run/$P"; do
+		start 'agent_name x' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device /run/$P.source" \
+			"agent_parameter directory /run/$P/db" 'agent_parameter fstype none' 'agent_parameter options bind' \
+			'agent_monitor_interval 1' 'agent_restart none'
+		await 'running*'
+		inside mount -t tmpfs other "$cover"
+		await 'failing*@(something else|is hidden)*'
+		inside umount "$cover"
+		ask tell halted
+		await 'halted*'
+	done
 }

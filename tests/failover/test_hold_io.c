@@ -47,9 +47,11 @@ int device_may_be_used(const char *path, struct err *err)
 	return is_mounted ? err_set(err, RC_BUSY, NULL, "%s: is in use", path) : 0;
 }
 
-int device_loop_check(const char *path, struct err *err)
+int device_loop_check(const char *path, enum loops which, struct err *err)
 {
-	return has_loop ? err_set(err, RC_BUSY, NULL, "%s: has a loop device", path) : 0;
+	return has_loop && which == LOOPS_ALL
+		       ? err_set(err, RC_BUSY, NULL, "%s: has a loop device", path)
+		       : 0;
 }
 
 void keeper_say(const char *fmt, ...)
