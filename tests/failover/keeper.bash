@@ -24,6 +24,8 @@ box_up() {
 			mkdir -p "/run/over/$folder/"{upper,work}
 			mount -t overlay -o "lowerdir=/$folder,upperdir=/run/over/$folder/upper,workdir=/run/over/$folder/work" over "/$folder"
 		done
+		cat /proc/sys/kernel/random/uuid >/run/boot_id
+		mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
 		mkdir /run/sys /run/lock
 		mount -t sysfs sys /run/sys
 		mount --bind /run/sys/class/net /sys/class/net
