@@ -331,7 +331,6 @@ static void take_go_on(struct guard_core *core, struct guard_out *out)
 	act(out, (struct guard_action){ .kind = GUARD_ACTION_TAKEN });
 }
 
-/* A disk that does not answer delays the answer no longer than the patience. The release goes on without it. */
 /* In a cluster a keeper waits for a minute, and then gives up its node. A dead disk must not cost that. */
 static uint32_t release_ms(const struct guard_core *core)
 {
@@ -342,6 +341,7 @@ static uint32_t release_ms(const struct guard_core *core)
 		       : core->config.patience_ms;
 }
 
+/* A disk that does not answer delays the answer no longer than release_ms(). The release goes on without it. */
 static void release_go_on(struct guard_core *core, struct guard_out *out)
 {
 	unsigned seen = 0;
