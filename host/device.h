@@ -5,7 +5,7 @@
  * Callers: `holdfast lock run --device` before it asks for a lock, and lockd while it holds one.
  * An open with O_EXCL fails while the device is mounted, in any mount namespace. It also fails
  * while the device mapper, md or swap uses the device or one of its partitions.
- * A loop device does not claim what backs it, so loop devices are looked for apart.
+ * A loop device does not claim what backs it, so it is not seen here: loop_device.h.
  * A call can wait for a device that hangs.
  */
 #ifndef HOLDFAST_DEVICE_H
@@ -52,19 +52,11 @@ int device_is_gone(const char *number, uint64_t sequence);
 /* How many sectors of 512 bytes it has written. 0: unknown. This call never waits. */
 uint64_t device_writes(const char *number);
 
-/* Call `found` for each loop device on the device, a partition or a file of it. `name`: "loop3". `found` owns `fd`,
- * which keeps the loop device from being reused; -1: it cannot be opened. Returns how many there are, or -1.
- * `found` may be NULL. The call can wait for the file system of any loop device's file, but for FUSE and NFS or their like. */
-typedef void device_loop_found(const char *name, int fd, void *context);
-int device_loops_each(const char *number, device_loop_found *found, void *context);
+/* Is `part` this device, or a partition of it? This call never waits. */
+int device_is_part_of(dev_t part, const char *number);
 
-/* 0: no loop device is on it; RC_BUSY; RC_UNREACHABLE. `path` is for the message. */
-int device_has_no_loop(const char *path, const char *number, struct err *err);
-
-/* The same for those that were made of this node, or of one in /dev. So it spares the file systems of most images.
- * What is missing gives 0. */
-enum loops { LOOPS_WRITABLE, LOOPS_ALL };
-int device_loop_check(const char *path, enum loops which, struct err *err);
+/* Is it a partition of the kernel that has this byte of `disk`? This call never waits. */
+int device_has_byte(const char *number, dev_t disk, uint64_t offset);
 
 /* Does all of the device lie on these disks, through partitions, volumes and arrays? This call never waits. */
 int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count);

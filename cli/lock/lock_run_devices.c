@@ -7,6 +7,7 @@
 #include "cli/lock/lock_run.h"
 #include "host/device.h"
 #include "host/json.h"
+#include "host/loop_device.h"
 
 static int device_add(const char *path, struct err *err)
 {

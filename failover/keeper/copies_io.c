@@ -10,6 +10,7 @@
 #include "failover/client/device_name_io.h"
 #include "failover/keeper/storage.h"
 #include "host/device.h"
+#include "host/loop_device.h"
 
 enum { BLKID_NOTHING = 2, UUID_BYTES = 160, TAG_BYTES = UUID_BYTES + 16, LIST_BYTES = 8192 };
 

@@ -30,6 +30,7 @@
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/device.h"
+#include "host/loop_device.h"
 #include "host/mount_point.h"
 #include "host/mounted.h"
 #include "host/trust.h"

@@ -25,6 +25,7 @@
 #include "host/device.h"
 #include "host/group.h"
 #include "host/json.h"
+#include "host/loop_device.h"
 #include "host/program.h"
 #include "lockd/client/lockd_client_io.h"
 

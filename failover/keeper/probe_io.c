@@ -16,6 +16,7 @@
 #include "failover/keeper/unit.h"
 #include "host/device.h"
 #include "host/file.h"
+#include "host/loop_device.h"
 #include "host/trust.h"
 
 static int begins_with(const char *text, const char *head)

@@ -17,6 +17,7 @@
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/group.h"
+#include "host/loop_device.h"
 #include "host/mount_point.h"
 #include "host/mounts.h"
 

@@ -26,6 +26,7 @@
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/fuse.h"
+#include "host/loop_device.h"
 #include "host/mapping.h"
 #include "host/mounts.h"
 #include "host/process.h"

@@ -23,6 +23,7 @@
 
 #include "failover/keeper/storage.h"
 #include "host/device.h"
+#include "host/loop_device.h"
 #include "host/program.h"
 
 enum { PATIENCE_MS = 60000 };

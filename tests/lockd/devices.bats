@@ -251,6 +251,19 @@ block() { yes "$1" | head -c 4096; }
 	[ -z "$(losetup --associated "${device}p1")" ]
 }
 
+@test "a loop device on the whole disk counts for the partition in which it begins" {
+	losetup --detach "$device"
+	device=$(losetup --find --show --partscan data)
+	for part in 1 2 3; do addpart "$device" "$part" $((part * 2048)) 2048; done
+	[ -b "${device}p1" ] || skip "partitions get no nodes here"
+	losetup --find --offset 2M "$device"
+	run_on a --device "${device}p1" --device "${device}p3" x -- true
+	run -125 run_on a --device "${device}p2" x -- true
+	[[ $output == *"a loop device uses it"* ]]
+	lockd --free "${device}p2"
+	[ -z "$(losetup --associated "$device")" ]
+}
+
 @test "a device that was mounted during the wait: the command does not begin" {
 	run_on b x -- sh -c 'touch held; until [ -e go ]; do sleep 0.05; done' 3>&- &
 	eventually test -e held
