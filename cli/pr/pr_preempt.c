@@ -78,5 +78,5 @@ static int act(struct pr_run *run)
 
 int pr_preempt_command(struct cli *cli)
 {
-	return pr_run_act(cli, 1, act);
+	return pr_run_act(cli, PR_ACT_EJECTS, act);
 }

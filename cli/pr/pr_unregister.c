@@ -23,5 +23,5 @@ static int act(struct pr_run *run)
 
 int pr_unregister_command(struct cli *cli)
 {
-	return pr_run_act(cli, 0, act);
+	return pr_run_act(cli, PR_ACT_PLAIN, act);
 }

@@ -46,7 +46,7 @@ static int run_open(struct pr_run *run, const struct cli *cli, int needs_key, si
 			  .open_timeout_ms = cli->timeout_ms ? cli->timeout_ms : TIMEOUT_MS },
 		.timeout_ms = cli->timeout_ms ? cli->timeout_ms : TIMEOUT_MS,
 		.attentions_max = ATTENTIONS_MAX,
-		.takes_any_path = !needs_key || pr_given.registers,
+		.takes_any_path = !needs_key || (pr_given.registers && run->leaves_no_key),
 	};
 	struct err err = { 0 };
 	int status;
@@ -143,11 +143,13 @@ int pr_run_look(const struct cli *cli, enum pr_command command, int (*show)(stru
 	return run_close(&run, show(&run));
 }
 
-int pr_run_act(const struct cli *cli, int has_victim, int (*act)(struct pr_run *run))
+int pr_run_act(const struct cli *cli, enum pr_act kind, int (*act)(struct pr_run *run))
 {
 	static struct pr_run run;
+	const int has_victim = kind == PR_ACT_EJECTS;
 	int status = 0;
 
+	run.leaves_no_key = kind == PR_ACT_CLEARS;
 	if (has_victim && cli->args_count == 2)
 		status = key_option(cli, "the key to eject", cli->args[1], &run.victim);
 	if (status == 0)

@@ -28,6 +28,7 @@ struct pr_run {
 	struct pr_state state;
 	uint64_t key, old_key, victim;
 	enum pr_type type;
+	int leaves_no_key; /* so any path of a multipath device will do */
 };
 
 /* ---- session.c ---- */
@@ -35,8 +36,9 @@ struct pr_run {
 /* Open the disk, send a PERSISTENT RESERVE IN command, and let `show` print run->answer. */
 int pr_run_look(const struct cli *cli, enum pr_command command, int (*show)(struct pr_run *run));
 
-/* Open the disk and call `act`. `has_victim`: the second argument is a key to eject. */
-int pr_run_act(const struct cli *cli, int has_victim, int (*act)(struct pr_run *run));
+/* Open the disk and call `act`. PR_ACT_EJECTS: the second argument is a key to eject. */
+enum pr_act { PR_ACT_PLAIN, PR_ACT_EJECTS, PR_ACT_CLEARS };
+int pr_run_act(const struct cli *cli, enum pr_act kind, int (*act)(struct pr_run *run));
 
 /* Read into run->state: the keys alone, or keys and reservation. */
 int pr_run_keys_read(struct pr_run *run);
