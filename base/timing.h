@@ -88,6 +88,11 @@
  * machine that was paused for long enough to be found finds out that soon after its resumption. */
 #define TIMING_LOOK_MS 1000
 
+/* A keeper waits this long for a disk or for lockd, and then gives up its node. A dead disk must not cost that.
+ * So in a cluster lockd answers a release sooner, and leaves a quarter for its other steps. */
+#define TIMING_DEVICE_MS 60000
+#define TIMING_RELEASE_MS (TIMING_DEVICE_MS / 4 * 3)
+
 /* g, of a device with that timeout. */
 uint32_t timing_grain_ms(uint32_t device_ms);
 

@@ -5,12 +5,14 @@
 #ifndef HOLDFAST_KEEPER_CORE_PARTS_H
 #define HOLDFAST_KEEPER_CORE_PARTS_H
 
+#include "base/timing.h"
 #include "failover/keeper/keeper_core.h"
 
 enum {
-	KEEP_KILL_MS = 10000,	/* for killed processes to end */
-	KEEP_DEVICE_MS = 60000, /* for a call on an address or a disk; for lockd's answer */
-	KEEP_AGAIN_MS = 3000,	/* before what has failed for good is tried once more */
+	KEEP_KILL_MS = 10000, /* for killed processes to end */
+	KEEP_DEVICE_MS =
+		TIMING_DEVICE_MS, /* for a call on an address or a disk; for lockd's answer */
+	KEEP_AGAIN_MS = 3000,	  /* before what has failed for good is tried once more */
 };
 
 #define KEEP_NAME(core, item) keep_name(core, item, (char[KEEP_TEXT_BYTES]){ 0 })

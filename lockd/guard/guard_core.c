@@ -8,6 +8,8 @@
 
 #include <assert.h>
 
+#include "base/timing.h"
+
 static void act(struct guard_out *out, struct guard_action action)
 {
 	assert(out->count < GUARD_ACTIONS_MAX);
@@ -331,13 +333,10 @@ static void take_go_on(struct guard_core *core, struct guard_out *out)
 	act(out, (struct guard_action){ .kind = GUARD_ACTION_TAKEN });
 }
 
-/* In a cluster a keeper waits for a minute, and then gives up its node. A dead disk must not cost that. */
 static uint32_t release_ms(const struct guard_core *core)
 {
-	enum { CLUSTER_MOST_MS = 45000 };
-
-	return core->config.keeps_reserved && core->config.patience_ms > CLUSTER_MOST_MS
-		       ? CLUSTER_MOST_MS
+	return core->config.keeps_reserved && core->config.patience_ms > TIMING_RELEASE_MS
+		       ? TIMING_RELEASE_MS
 		       : core->config.patience_ms;
 }
 
