@@ -147,7 +147,8 @@ int group_is_known(void)
 {
 	char text[CGROUP_BYTES];
 
-	return own_find(0, ":name=holdfast:/", text) != NULL;
+	errno = 0;
+	return own_find(0, ":name=holdfast:/", text) != NULL || (errno && errno != ENOENT);
 }
 
 int group_is_inside(pid_t pid)

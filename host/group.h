@@ -28,7 +28,7 @@ enum { GROUP_NAME_BYTES = 256, GROUP_NOTE_BYTES = 4096 /* with the NUL */ };
 /* Open the hierarchy, once in a program, before all other calls. RC_UNSUPPORTED, RC_PRIVILEGE. */
 int group_begin(struct err *err);
 
-/* Is there such a hierarchy on this machine, whoever may open it? Then commands may run in groups of it. */
+/* Is there such a hierarchy on this machine, whoever may open it? Then commands may run in groups of it. In doubt there is (S1). */
 int group_is_known(void);
 
 /* Is that process, or with 0 this one, in one of them? It needs no group_begin(). */
