@@ -445,8 +445,8 @@ static int node_drop(const char *path, struct err *err)
 	return failed ? err_set(err, RC_UNREACHABLE, NULL, "%s: keeps its cache", path) : 0;
 }
 
-/* By a process. The link of an O_PATH descriptor has no permissions. */
-static int may_be_open(const char *number)
+/* The link of an O_PATH descriptor has no permissions. */
+int device_may_be_open(const char *number)
 {
 	glob_t all = { 0 };
 	int is_open = glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, &all) != 0;
@@ -464,17 +464,18 @@ static int may_be_open(const char *number)
 	return is_open;
 }
 
-/* The cache of what cannot be opened is out of reach. It ends with the last close. */
-int device_write_off(const char *path, const char *number)
+enum device_death device_write_off(const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	struct err ignored;
 
 	if (fd < 0)
-		return errno == ENXIO && !may_be_open(number);
+		return errno == ENXIO ? DEVICE_OFFLINE : DEVICE_IN_DOUBT;
 	close(fd);
-	return device_is_free(path, &ignored) == 0 && device_answers(path, &ignored) &&
-	       caches_each(path, node_drop, &ignored) == 0;
+	if (device_is_free(path, &ignored) || device_answers(path, &ignored) == 0 ||
+	    caches_each(path, node_drop, &ignored))
+		return DEVICE_IN_DOUBT;
+	return DEVICE_DEAD;
 }
 
 int device_answers(const char *path, struct err *err)

@@ -81,8 +81,17 @@ int device_is_free(const char *path, struct err *err);
 /* The same, but a device that is missing or dead gives 0: it takes no writes. */
 int device_may_be_used(const char *path, struct err *err);
 
-/* After RC_UNREACHABLE of device_is_free() or device_flush(). Returns whether it is dead, and no dirty page waits for its return (S5). */
-int device_write_off(const char *path, const char *number);
+enum device_death {
+	DEVICE_IN_DOUBT,
+	DEVICE_DEAD,	/* it cannot be read, and no dirty page waits for its return (S5) */
+	DEVICE_OFFLINE, /* it cannot be opened; its cache ends with the last close */
+};
+
+/* After RC_UNREACHABLE of device_is_free() or device_flush(): drop its cache, if it is dead. */
+enum device_death device_write_off(const char *path);
+
+/* Has a process a descriptor of it, or of a partition? Any user can make this slow. */
+int device_may_be_open(const char *number);
 
 /* Write what this node's memory has for it and its partitions, and forget what it has read: another node writes
  * there. The kernel does that only when nobody has it open. 0; RC_PRIVILEGE; RC_UNREACHABLE. */

@@ -247,7 +247,7 @@ static void progress_take(struct run *run, const json_t *object)
 		lock_run_say_waiting(run->cli, word, object);
 	} else if (strcmp(word, "left") == 0) {
 		told_left(run, member_text(object, "text"));
-	} else if (strcmp(word, "paths") == 0) {
+	} else if (strcmp(word, "paths") == 0 || strcmp(word, "unwritten") == 0) {
 		lock_run_say(run->cli, member_text(object, "text"));
 	} else if (strcmp(word, "lease") == 0) {
 		if (run->is_back)

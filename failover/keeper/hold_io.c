@@ -275,6 +275,8 @@ static void progress_take(const json_t *line)
 		granted(line);
 	else if (member_is(line, "progress", "freed"))
 		freed();
+	else if (member_is(line, "progress", "unwritten"))
+		keeper_say("lock %s: %s", name, text);
 	else if (member_is(line, "progress", "waiting") && member_is(line, "command", "(ejection)"))
 		err_set(&hold.why, RC_BUSY, NULL, "lock %s: %s is ejecting the former holder", name,
 			member_text(line, "holder"));

@@ -211,13 +211,19 @@ static void unmounts_wait(void)
 /* 0: it is free, and written or dead. */
 static int device_finish(const char *path, const char *number, struct err *err)
 {
+	enum device_death death = DEVICE_IN_DOUBT;
+
 	if (device_has_no_loop(path, number, err))
 		return err->rc;
 	step_tell(LOCK_DEVICE_DISK);
 	/* If a process still has the device open, the kernel has not written its cache yet. */
 	err->rc = device_is_free(path, err) ? err->rc : device_flush(path, err);
+	if (err->rc == RC_UNREACHABLE) {
+		step_tell(LOCK_DEVICE_UNWRITTEN);
+		death = device_write_off(path);
+	}
 	step_tell(LOCK_DEVICE_SEARCH);
-	if (err->rc != RC_UNREACHABLE || !device_write_off(path, number))
+	if (death == DEVICE_IN_DOUBT || (death == DEVICE_OFFLINE && device_may_be_open(number)))
 		return err->rc;
 	daemon_log(DAEMON_WARN, "%s: is dead, and counts as free; its last writes may be lost",
 		   path);

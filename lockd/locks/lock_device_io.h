@@ -28,7 +28,12 @@
 
 /* A user can make the search for mounts and processes slow, so its duration says nothing of the disk. If
  * LOCK_DEVICE_STEPS_FD is a socket, one byte goes there before each step. Only a step on the disk can hang. */
-enum { LOCK_DEVICE_STEPS_FD = 3, LOCK_DEVICE_SEARCH = 's', LOCK_DEVICE_DISK = 'd' };
+enum {
+	LOCK_DEVICE_STEPS_FD = 3,
+	LOCK_DEVICE_SEARCH = 's',
+	LOCK_DEVICE_DISK = 'd',
+	LOCK_DEVICE_UNWRITTEN = 'u', /* a step on the disk, after a flush has failed */
+};
 
 /* `lockd --free DEVICE...`, each as PATH or NUMBER[@SEQUENCE]:PATH, "8:16@7:/dev/sdb" (host/device.h). With the
  * number it is free also when that device is not there any more. With the sequence number it is found without

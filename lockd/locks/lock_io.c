@@ -488,6 +488,11 @@ void lock_ask_left(void *context, const char *left)
 		ask->is_resting = 0;
 		return;
 	}
+	if (ask->call && lock_run_is_unwritten(ask->run))
+		rpc_call_progress(ask->call, "unwritten",
+				  json_pack("{s:s}", "text",
+					    "a device could not be flushed, and writes that nobody "
+					    "has synced may be lost; see the log of lockd"));
 	if (ask->call && lock_run_package(ask->run))
 		rpc_call_progress(ask->call, "freed", json_object());
 	ask->is_empty = 1;

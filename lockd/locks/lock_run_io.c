@@ -63,13 +63,14 @@ struct lock_run {
 	uv_work_t work;
 	struct boot_timer again;
 	int has_timer, is_working, is_freed, is_over;
-	int is_left;	 /* by the last look */
-	int is_stuck;	 /* and that for some time */
-	int has_inner;	 /* no process is left, but a lock that the command took */
-	int is_stopped;	 /* a package's keeper has said so */
-	int is_awaited;	 /* that word, as the last look began */
-	int is_stale;	 /* another node may have written to its devices */
-	int is_in_doubt; /* whether it is stale; its devices wait */
+	int is_left;	  /* by the last look */
+	int is_stuck;	  /* and that for some time */
+	int has_inner;	  /* no process is left, but a lock that the command took */
+	int is_stopped;	  /* a package's keeper has said so */
+	int is_awaited;	  /* that word, as the last look began */
+	int is_stale;	  /* another node may have written to its devices */
+	int is_unwritten; /* a flush of a device has failed */
+	int is_in_doubt;  /* whether it is stale; its devices wait */
 	mono_t tell_at, give_up_at;
 	mono_t free_at;	  /* the next `lockd --free` begins no earlier */
 	int64_t pause_ms; /* between the last two */
@@ -267,6 +268,8 @@ static void left_tell(struct lock_run *run, mono_t now)
 			 run->group[0] ? "control group " : "it has no control group", run->group);
 	else if (run->is_in_doubt)
 		snprintf(text, sizeof text, "its devices wait until the lock has been read");
+	else if (run->is_unwritten)
+		snprintf(text, sizeof text, "a device has failed, and it or another is not free");
 	else
 		snprintf(text, sizeof text, "its devices are still in use");
 	daemon_log(DAEMON_WARN, "lock %s: not free yet: %s", run->name, text);
@@ -288,23 +291,34 @@ static void freeing_closed(uv_handle_t *process)
 	free(freeing);
 }
 
+/* Returns whether there were any. */
+static int steps_read(struct freeing *freeing)
+{
+	char steps[1024];
+	const ssize_t got = recv(freeing->steps, steps, sizeof steps, MSG_DONTWAIT);
+
+	if (got <= 0)
+		return 0;
+	freeing->is_on_disk = steps[got - 1] != LOCK_DEVICE_SEARCH;
+	freeing->run->is_unwritten |= memchr(steps, LOCK_DEVICE_UNWRITTEN, (size_t)got) != NULL;
+	return 1;
+}
+
 /* Its time runs only while it stays in one step on the disk, and no write completes. */
 static void freeing_watch(struct freeing *freeing, mono_t now)
 {
 	const json_t *devices = freeing->run->devices;
-	char steps[1024], number[DEVICE_NUMBER_BYTES];
-	const ssize_t got = recv(freeing->steps, steps, sizeof steps, MSG_DONTWAIT);
+	const int has_moved = steps_read(freeing);
+	char number[DEVICE_NUMBER_BYTES];
 	uint64_t writes = 0;
 
-	if (got > 0)
-		freeing->is_on_disk = steps[got - 1] == LOCK_DEVICE_DISK;
 	for (size_t i = 0; freeing->is_on_disk && i < json_array_size(devices); i++) {
 		const char *device = json_string_value(json_array_get(devices, i));
 
 		lock_device_parse(device ? device : "", number);
 		writes += device_writes(number);
 	}
-	if (got > 0 || !freeing->is_on_disk || writes != freeing->writes)
+	if (has_moved || !freeing->is_on_disk || writes != freeing->writes)
 		freeing->give_up_at = give_up_time(freeing->run, now);
 	freeing->writes = writes;
 }
@@ -317,6 +331,8 @@ static void freeing_exited(uv_process_t *process, int64_t status, int signal)
 	uv_close((uv_handle_t *)process, freeing_closed);
 	if (!run)
 		return;
+	while (steps_read(freeing))
+		;
 	run->freeing = NULL;
 	if (status == 0 && signal == 0) {
 		json_decref(run->devices);
@@ -551,6 +567,11 @@ int lock_run_open(struct lockd *lockd, const struct lock_run_setup *setup, lock_
 const json_t *lock_run_devices(const struct lock_run *run)
 {
 	return run->devices;
+}
+
+int lock_run_is_unwritten(const struct lock_run *run)
+{
+	return run && run->is_unwritten;
 }
 
 void lock_run_devices_renew(struct lock_run *run)

@@ -66,6 +66,9 @@ int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err
 /* The devices that it has yet to free, as lock_device_parse() takes them; NULL: none. The run owns them. */
 const json_t *lock_run_devices(const struct lock_run *run);
 
+/* Has the flush of one of them failed? `run` may be NULL. */
+int lock_run_is_unwritten(const struct lock_run *run);
+
 /* Look their paths up again when the lock is granted. A disk may have come back under another number. */
 void lock_run_devices_renew(struct lock_run *run);
 

@@ -264,6 +264,18 @@ block() { yes "$1" | head -c 4096; }
 	[ -z "$(losetup --associated "$device")" ]
 }
 
+@test "S1: the caller hears of a flush that has failed" {
+	mount -t tmpfs -o size=64k none point
+	truncate -s 4M point/thin
+	spare=$(losetup --find --show point/thin)
+	run -0 run_on a --device "$spare" x -- true
+	[[ $output != *flushed* ]]
+	sleep 1000 5<"$spare" 3>&- &
+	others+=("$!")
+	run -0 run_on a --device "$spare" x -- dd if=/dev/urandom of="$spare" bs=1M count=1
+	[[ $output == *"could not be flushed"* ]]
+}
+
 @test "a device that was mounted during the wait: the command does not begin" {
 	run_on b x -- sh -c 'touch held; until [ -e go ]; do sleep 0.05; done' 3>&- &
 	eventually test -e held

@@ -277,6 +277,12 @@ const json_t *lock_run_devices(const struct lock_run *run)
 	return NULL;
 }
 
+int lock_run_is_unwritten(const struct lock_run *run)
+{
+	(void)run;
+	return 0;
+}
+
 void lock_run_devices_renew(struct lock_run *run)
 {
 	(void)run;

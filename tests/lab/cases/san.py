@@ -72,6 +72,7 @@ def partition(lab):
     run(a, f"""set -e; holdfast status | grep -c 'active volume' | grep -x 0
         dmsetup create user --table '0 8 linear {disk}-part1 0'; holdfast status | grep 'active volume'; dmsetup remove user""")
     run(a, f"holdfast pr keys {disk} && holdfast package stop db")
+    lab.check("belongs to one path" in run(a, f"! holdfast pr preempt {disk} 2 --key 1 --register 2>&1"), "no key is left on one path")
     run(b, f"dmsetup create user --table '0 8 linear {disk}-part1 0'")
     lab.check("is in use" in run(b, "! holdfast lock run db -- true 2>&1"), "a partition that is in use bars the lock")
     run(b, f"dmsetup remove user && holdfast lock run db -- dmsetup create user --table '0 8 linear {disk}-part1 0'")
@@ -90,6 +91,7 @@ def retire(lab, pair, sound, dead, fault):
     for guest in (a, b):
         guest.wait_mark("data disk .* is lost", within=PATIENCE, after=began)
     run(b, "lvm vgreduce --removemissing --force vg && lvm lvconvert -y -m0 vg/rows && holdfast package stop db")
+    lab.check(b"could not be flushed" in b.fetch("/run/log.txt"), "the package's log tells of the dead disk")
     pair.on_both(f"udevadm settle; test -b {dead}")
     run(b, f"umask 077; grep -v {dead} /var/lib/holdfast/cluster.conf >/root/next.conf && cmapplyconf -f -C /root/next.conf")
     run(b, "until holdfast package start db -n b; do sleep 5; done")
