@@ -434,22 +434,24 @@ int device_refresh(const char *path, struct err *err)
 	return caches_each(path, node_refresh, err);
 }
 
-/* A page whose write has failed is not written again. */
-static int node_drop(const char *path, struct err *err)
+int device_drain(const char *path, struct err *err)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	const int failed = fd < 0 || ioctl(fd, BLKFLSBUF, 0);
+	const int error = fd < 0 || ioctl(fd, BLKFLSBUF, 0) ? errno : 0;
 
 	if (fd >= 0)
 		close(fd);
-	return failed ? err_set(err, RC_UNREACHABLE, NULL, "%s: keeps its cache", path) : 0;
+	return error ? err_set(err, RC_UNREACHABLE, NULL, "%s: cannot empty its cache: %s", path,
+			       strerror(error))
+		     : 0;
 }
 
 /* The link of an O_PATH descriptor has no permissions. */
 int device_may_be_open(const char *number)
 {
 	glob_t all = { 0 };
-	int is_open = glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, &all) != 0;
+	int is_open = glob("/proc/[0-9]*/{fd,map_files}/*", GLOB_NOSORT | GLOB_BRACE, NULL, &all) !=
+		      0;
 	struct statx file;
 	struct stat link;
 
@@ -473,7 +475,7 @@ enum device_death device_write_off(const char *path)
 		return errno == ENXIO ? DEVICE_OFFLINE : DEVICE_IN_DOUBT;
 	close(fd);
 	if (device_is_free(path, &ignored) || device_answers(path, &ignored) == 0 ||
-	    caches_each(path, node_drop, &ignored))
+	    caches_each(path, device_drain, &ignored))
 		return DEVICE_IN_DOUBT;
 	return DEVICE_DEAD;
 }

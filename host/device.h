@@ -90,7 +90,7 @@ enum device_death {
 /* After RC_UNREACHABLE of device_is_free() or device_flush(): drop its cache, if it is dead. */
 enum device_death device_write_off(const char *path);
 
-/* Has a process a descriptor of it, or of a partition? Any user can make this slow. */
+/* Has a process a descriptor or a memory map of it, or of a partition? Any user can make this slow. */
 int device_may_be_open(const char *number);
 
 /* Write what this node's memory has for it and its partitions, and forget what it has read: another node writes
@@ -99,6 +99,10 @@ int device_flush(const char *path, struct err *err);
 
 /* The same for a new holder. It is no error that the reservation has refused an earlier write of this node. */
 int device_refresh(const char *path, struct err *err);
+
+/* Write the dirty pages of it alone, without its partitions, and forget all. A page whose write fails is not written again, and that is no error.
+ * Without dirty pages nothing goes to the disk. 0; RC_UNREACHABLE. */
+int device_drain(const char *path, struct err *err);
 
 /* Read its first block, past the cache. 0; RC_UNREACHABLE. */
 int device_answers(const char *path, struct err *err);

@@ -234,6 +234,24 @@ int storage_members_check(const char *path, struct err *err)
 	return 0;
 }
 
+int storage_members_each(const char *path,
+			 int (*found)(const char *node, void *context, struct err *err),
+			 void *context, struct err *err)
+{
+	char tag[TAG_BYTES], list[LIST_BYTES] = "", *rest = list;
+
+	if (superblock_names_more(path) == 0)
+		return 0;
+	if (tag_read(path, "EXT_JOURNAL", "UUID=", tag, err) ||
+	    (!tag[0] && tag_read(path, "UUID", "UUID=", tag, err)) ||
+	    (tag[0] && bearers_list(tag, NULL, list, sizeof list, err)))
+		return err->rc;
+	for (const char *member; (member = bearer_next(&rest));)
+		if (found(member, context, err))
+			return err->rc;
+	return 0;
+}
+
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err)
 {
 	char number[DEVICE_NUMBER_BYTES], tag[TAG_BYTES];

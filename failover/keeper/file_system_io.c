@@ -30,7 +30,6 @@
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/device.h"
-#include "host/loop_device.h"
 #include "host/mount_point.h"
 #include "host/mounted.h"
 #include "host/trust.h"
@@ -263,15 +262,11 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 	return access(taken.source, F_OK) == 0 ? device_answers(taken.source, err) : 0;
 }
 
-static int device_prepare(const char *name, const char *source, struct err *err)
+static int device_prepare(const struct keeper *keeper, const struct resource *resource,
+			  const char *name, const char *source, struct err *err)
 {
-	const int rc = device_is_free(source, err);
-
-	if (rc == RC_BUSY)
-		return err_set(err, rc, "unmount it, and take it out of /etc/fstab",
-			       "%s: is mounted or used elsewhere on this node", name);
-	/* This node may have read it while another one wrote. */
-	return rc ?: device_loop_check(source, LOOPS_WRITABLE, err) ?: device_refresh(source, err) ?: storage_bearer_check(name, source, err);
+	return storage_caches_take(keeper, resource, name, source, err)
+		       ?: storage_bearer_check(name, source, err);
 }
 
 /* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */
@@ -325,7 +320,8 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	    source_end_check(keeper, source, resource->fs.mount_options, err))
 		return err->rc;
 	if (device_number(source, number, &ignored) == 0) {
-		if (device_prepare(resource->name, source, err) || fsck_run(resource, source, err))
+		if (device_prepare(keeper, resource, resource->name, source, err) ||
+		    fsck_run(resource, source, err))
 			return err->rc;
 	} else if (is_foreign && !is_in_memory(resource->fs.type, source)) {
 		return path_is_needed(resource)
@@ -399,8 +395,10 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	const struct mounted *own = taken_find(&taken, stack, count);
 	struct err ignored;
 
-	if (!taken.point)
+	if (!taken.point) {
+		storage_caches_end(keeper, resource);
 		return 0;
+	}
 	taken.has_copies = !taken.number[0] && !is_in_memory(resource->fs.type, taken.source);
 	if (count && taken_is(&taken, &stack[count - 1])) {
 		/* umount(8) would follow a link that a user has just put there. taken_end() does not. */
@@ -420,6 +418,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	}
 	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, &taken, err))
 		return err->rc;
+	storage_caches_end(keeper, resource);
 	storage_unmark(keeper, resource);
 	return 0;
 }
@@ -473,7 +472,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 		return err_set(err, RC_UNSUPPORTED, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
 	if ((!count && nesting_check(keeper, point, err)) ||
-	    (is_device && device_prepare(device, source, err)))
+	    (is_device && device_prepare(keeper, resource, device, source, err)))
 		return err->rc;
 	folder = trust_folder_open(point, 0, NULL, err);
 	if (folder < 0)
@@ -525,6 +524,7 @@ int file_system_agent_end(const struct keeper *keeper, const struct resource *re
 	taken.has_copies = !taken.number[0] && !is_in_memory(type, taken.source);
 	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, &taken, err))
 		return err->rc;
+	storage_caches_end(keeper, resource);
 	storage_unmark(keeper, resource);
 	return 0;
 }

@@ -82,6 +82,16 @@ resource_call file_system_agent_stop_prepare;
 /* Does the kernel show the device that was taken for the agent, mounted on top at its directory? */
 int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource);
 
+/* ---- cache_io.c. These calls may wait for a disk. ---- */
+
+/* Before fsck and mount: see that all devices of the file system on `node` are free, and drop what this node has read of them.
+ * `name` is for the message. RC_BUSY: one is in use. */
+int storage_caches_take(const struct keeper *keeper, const struct resource *resource,
+			const char *name, const char *node, struct err *err);
+
+/* When its mounts and its fsck have ended: leave no dirty page of those that are not guarded. */
+void storage_caches_end(const struct keeper *keeper, const struct resource *resource);
+
 /* ---- thaw_io.c ---- */
 
 /* Undo fsfreeze(8), if the package has mounted a device for this resource. It takes half a second at most;
@@ -117,6 +127,11 @@ int storage_link_check(const struct keeper *keeper, const char *name, const char
 /* RC_CONFIG: the file system has several devices, and this node sees two of its journal, or of a device of a btrfs. */
 int storage_members_check(const char *path, struct err *err);
 
+/* Call `found` for the external journal of the file system, or for each device of a btrfs that has several. It ends at an error. */
+int storage_members_each(const char *path,
+			 int (*found)(const char *node, void *context, struct err *err),
+			 void *context, struct err *err);
+
 /* RC_CONFIG: the device is not guarded, but has the UUID of one that is, for this package or one that it runs with. */
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err);
 
@@ -129,6 +144,14 @@ int storage_mark(const struct keeper *keeper, const struct resource *resource, c
 int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
 		   size_t size);
 void storage_unmark(const struct keeper *keeper, const struct resource *resource);
+
+/* The same for a second mark of a resource. `kind` begins the name of its file. */
+int storage_mark_as(const struct keeper *keeper, const struct resource *resource, const char *kind,
+		    const char *text, struct err *err);
+int storage_marked_as(const struct keeper *keeper, const struct resource *resource,
+		      const char *kind, char *text, size_t size);
+void storage_unmark_as(const struct keeper *keeper, const struct resource *resource,
+		       const char *kind);
 
 /* The package's volume group in which this path names a volume; NULL: none. */
 const struct resource *volumes_of(const struct keeper *keeper, const char *path);

@@ -127,23 +127,23 @@ int storage_is_guarded(const struct keeper *keeper, const char *path)
 }
 
 static const char *mark_path(const struct keeper *keeper, const struct resource *resource,
-			     char path[PATH_MAX])
+			     const char *kind, char path[PATH_MAX])
 {
 	if (resource)
-		snprintf(path, PATH_MAX, "%s/taken.%td", keeper->folder,
+		snprintf(path, PATH_MAX, "%s/%s.%td", keeper->folder, kind,
 			 resource - keeper->package->resources);
 	else
-		snprintf(path, PATH_MAX, "%s/taken.lock", keeper->folder);
+		snprintf(path, PATH_MAX, "%s/%s.lock", keeper->folder, kind);
 	return path;
 }
 
 /* A symbolic link has its text at once, and waits for no flush. */
-int storage_mark(const struct keeper *keeper, const struct resource *resource, const char *text,
-		 struct err *err)
+int storage_mark_as(const struct keeper *keeper, const struct resource *resource, const char *kind,
+		    const char *text, struct err *err)
 {
 	char path[PATH_MAX], next[PATH_MAX + 8];
 
-	snprintf(next, sizeof next, "%s" FILE_NEW_SUFFIX, mark_path(keeper, resource, path));
+	snprintf(next, sizeof next, "%s" FILE_NEW_SUFFIX, mark_path(keeper, resource, kind, path));
 	unlink(next);
 	if (keeper_link_make(keeper->package->name, text, next) || rename(next, path))
 		return err_set(err, RC_INTERNAL, "make room there", "%.256s: %s", path,
@@ -151,19 +151,37 @@ int storage_mark(const struct keeper *keeper, const struct resource *resource, c
 	return 0;
 }
 
-int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
-		   size_t size)
+int storage_marked_as(const struct keeper *keeper, const struct resource *resource,
+		      const char *kind, char *text, size_t size)
 {
 	char path[PATH_MAX];
-	const ssize_t got = readlink(mark_path(keeper, resource, path), text, size - 1);
+	const ssize_t got = readlink(mark_path(keeper, resource, kind, path), text, size - 1);
 
 	text[got > 0 ? got : 0] = '\0';
 	return got > 0;
 }
 
-void storage_unmark(const struct keeper *keeper, const struct resource *resource)
+void storage_unmark_as(const struct keeper *keeper, const struct resource *resource,
+		       const char *kind)
 {
 	char path[PATH_MAX];
 
-	unlink(mark_path(keeper, resource, path));
+	unlink(mark_path(keeper, resource, kind, path));
+}
+
+int storage_mark(const struct keeper *keeper, const struct resource *resource, const char *text,
+		 struct err *err)
+{
+	return storage_mark_as(keeper, resource, "taken", text, err);
+}
+
+int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
+		   size_t size)
+{
+	return storage_marked_as(keeper, resource, "taken", text, size);
+}
+
+void storage_unmark(const struct keeper *keeper, const struct resource *resource)
+{
+	storage_unmark_as(keeper, resource, "taken");
 }

@@ -274,6 +274,7 @@ block() { yes "$1" | head -c 4096; }
 	others+=("$!")
 	run -0 run_on a --device "$spare" x -- dd if=/dev/urandom of="$spare" bs=1M count=1
 	[[ $output == *"could not be flushed"* ]]
+	run ! logged a "is dead"
 }
 
 @test "a device that was mounted during the wait: the command does not begin" {

@@ -1,0 +1,54 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# caches.bats - a mere reader keeps a node's cache of a disk that is not guarded. No old block may come of that (S5).
+#
+# Each node has its own loop device on a common file: one disk, and two caches.
+
+# shellcheck disable=SC2016
+
+bats_require_minimum_version 1.5.0
+load disks
+
+# share NAME: the file NAME.disk becomes /dev/shared/NAME. The test is the reader, and the loop devices end with it.
+share() {
+	local node loop held major minor
+	for node in a b; do
+		loop=$(losetup --find --show "$1.disk")
+		exec {held}<"$loop"
+		losetup --detach "/proc/self/fd/$held"
+		read -r major minor < <(stat -c '%Hr %Lr' "$loop")
+		on "$node" mknod "/dev/shared/$1" b "$major" "$minor"
+		on "$node" sh -c "touch $loop && mount --bind /dev/shared/$1 $loop" # for blkid
+	done
+}
+
+@test "a standby that has read an external journal replays what is on the disk" {
+	cluster 2 --packages --shared db --watchdog 4 --set 'MEMBER_TIMEOUT 5s'
+	mke2fs -q -O journal_dev -b 4096 journal.disk 32M
+	share journal
+	on a holdfast lock run db -- mkfs.ext4 -qF -b 4096 -E nodiscard -J device=/dev/shared/journal /dev/shared/db
+	on b blkid -p /dev/shared/journal
+	db_add 'takeover_proof all'
+	runs_on a
+	eventually has_rows a 40
+	# EXT4_IOC_SHUTDOWN without a flush, for the end of a namespace would unmount in order.
+	on a python3 -c 'import fcntl, os, struct; fcntl.ioctl(os.open("/run/db", 0), 0x8004587d, struct.pack("I", 2))'
+	nodes power off a
+	runs_on b
+	nothing_is_lost b
+}
+
+# This fsck writes into the unused first bytes, and hangs.
+@test "what an fsck has written before it was killed is on the disk before the release" {
+	cluster 2 --packages --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	mkfs.ext4 -q -b 4096 data.disk 16M
+	share data
+	printf '#!/bin/sh\nprintf repaired 1<>/dev/shared/data; touch %s/repairing; exec sleep 600\n' "$PWD" >slow
+	chmod +x slow
+	on a mount --bind "$PWD/slow" /usr/sbin/e2fsck
+	SOURCE=/dev/shared/data db_add
+	eventually test -e repairing
+	on a holdfast package stop db
+	cmp -n 8 data.disk <(echo repaired)
+}
