@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <limits.h>
 #include <linux/fs.h>
 #include <stdio.h>
@@ -18,8 +17,8 @@
 
 #include "base/crc32c.h"
 #include "base/path.h"
+#include "host/btrfs.h"
 #include "host/clock.h"
-#include "host/file.h"
 
 void mounted_path_decode(char *text)
 {
@@ -225,37 +224,8 @@ const struct mounted *mounted_visible(const char *point, const struct mounted *s
 	return NULL;
 }
 
-/* The folder in sysfs of the mounted btrfs that has this device; "": none has it. */
-static void btrfs_find(const char *number, char folder[PATH_MAX])
-{
-	char text[DEVICE_NUMBER_BYTES];
-	glob_t all;
-
-	folder[0] = '\0';
-	if (glob("/sys/fs/btrfs/*/devices/*/dev", 0, NULL, &all) != 0)
-		return;
-	for (size_t i = 0; i < all.gl_pathc; i++) {
-		const char *path = all.gl_pathv[i];
-
-		if (file_read(path, text, sizeof text) <= 0)
-			continue;
-		text[strcspn(text, "\n")] = '\0';
-		if (strcmp(text, number) == 0)
-			snprintf(folder, PATH_MAX, "%.*s", (int)(strstr(path, "/devices/") - path),
-				 path);
-	}
-	globfree(&all);
-}
-
 int mounted_is_of(const struct mounted *mounted, const char *number)
 {
-	char one[PATH_MAX], other[PATH_MAX];
-
-	if (!mounted->btrfs[0])
-		return strcmp(mounted->number, number) == 0;
-	if (strcmp(mounted->btrfs, number) == 0)
-		return 1;
-	btrfs_find(mounted->btrfs, one);
-	btrfs_find(number, other);
-	return one[0] && strcmp(one, other) == 0;
+	return mounted->btrfs[0] ? btrfs_is_same(mounted->btrfs, number)
+				 : strcmp(mounted->number, number) == 0;
 }

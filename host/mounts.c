@@ -24,6 +24,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "host/btrfs.h"
 #include "host/clock.h"
 #include "host/daemon.h"
 #include "host/fuse.h"
@@ -88,7 +89,7 @@ static int source_is(const char *rest, const char *number)
 {
 	char device[DEVICE_NUMBER_BYTES];
 
-	return mounted_btrfs_device(rest, device) && strcmp(device, number) == 0;
+	return mounted_btrfs_device(rest, device) && btrfs_is_same(device, number);
 }
 
 static const struct mount *mount_find(const struct mounts *mounts, long id)

@@ -110,18 +110,55 @@ int file_system_agent_validate(const struct resource *resource, struct err *err)
 	return directory ? agent_paths_check(device ?: "", directory, err) : 0;
 }
 
-/* A volume that was activated again may have another number. Is the mount what a start would make now? */
-static int is_renumbered(const struct keeper *keeper, const char *name, const struct taken *taken,
-			 const struct mounted *mounted, char number[DEVICE_NUMBER_BYTES])
+/* Is the mount what a start would make now? */
+static int is_named_so(const struct keeper *keeper, const char *name, const struct mounted *mounted,
+		       char number[DEVICE_NUMBER_BYTES])
 {
 	char source[PATH_MAX];
 	struct err ignored;
 
-	return taken->number[0] && taken->origin &&
-	       (device_is_gone(taken->number, taken->sequence) || !taken_may_be_used(taken)) &&
-	       source_resolve(keeper, name, source, &ignored) == 0 &&
+	return source_resolve(keeper, name, source, &ignored) == 0 &&
 	       device_number(source, number, &ignored) == 0 && mounted_is_of(mounted, number) &&
 	       source_identity_check(keeper, name, source, &ignored) == 0;
+}
+
+/* A volume that was activated again may have another number. */
+static int is_renumbered(const struct keeper *keeper, const char *name, const struct taken *taken,
+			 const struct mounted *mounted, char number[DEVICE_NUMBER_BYTES])
+{
+	return taken->number[0] && taken->origin &&
+	       (device_is_gone(taken->number, taken->sequence) || !taken_may_be_used(taken)) &&
+	       is_named_so(keeper, name, mounted, number);
+}
+
+/* S12: btrfs wipes a device that it leaves. If the former one is intact, what is mounted is a copy. */
+static int is_replaced(const struct taken *taken)
+{
+	char node[DEVICE_NODE_BYTES];
+
+	return device_node(taken->former, node) || !superblock_is_btrfs(node);
+}
+
+/* Let the mark follow a btrfs to another device. Only checks do that, for the former device may hang. */
+static void successor_note(const struct keeper *keeper, const struct resource *resource,
+			   struct taken *taken, const struct mounted *top)
+{
+	char number[DEVICE_NUMBER_BYTES];
+	struct err ignored;
+	int is_named;
+
+	if (!taken->former || !taken_is(taken, top))
+		return;
+	is_named = is_named_so(keeper, taken->source, top, number);
+	if (!is_named && !is_replaced(taken))
+		return;
+	taken->former = NULL;
+	if (taken_write(keeper, resource, taken->number, top, taken->source, taken->point,
+			&ignored) == 0 &&
+	    !is_named)
+		keeper_say("%s: its btrfs has moved to device %s; see that %s leads there on each "
+			   "node, or no start will find it",
+			   taken->point, taken->number, taken->source);
 }
 
 /* Read the mark, after it has learnt what is mounted. Returns how many mounts the directory has. */
@@ -161,7 +198,7 @@ static int top_check(const struct taken *taken, const struct mounted *stack, siz
 	struct stat found;
 
 	/* S1: where the kernel cannot tell, the mount has seemed visible. */
-	if (top && taken_is(taken, top))
+	if (top && taken_is(taken, top) && !taken->former)
 		return stat(taken->point, &found)
 			       ? err_set(err, RC_STATE, "see dmesg", "%.200s: %s", taken->point,
 					 strerror(errno))
@@ -250,6 +287,7 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 
 	if (!count)
 		return err_set(err, RC_STATE, NULL, "%s: is not mounted", directory);
+	successor_note(keeper, resource, &taken, &stack[count - 1]);
 	if (top_check(&taken, stack, count, err))
 		return err->rc;
 	if (!stack[count - 1].is_writable && !options_are_read_only(options))
@@ -500,6 +538,7 @@ int file_system_agent_check(const struct keeper *keeper, const struct resource *
 	if (!taken.number[0] && mounted_visible(taken.point, stack, count) &&
 	    taken_is(&taken, &stack[count - 1]))
 		return noted_check(&taken, err);
+	successor_note(keeper, resource, &taken, &stack[count - 1]);
 	return top_check(&taken, stack, count, err);
 }
 

@@ -45,6 +45,9 @@ int storage_whole_check(const struct keeper *keeper, const char *path, const cha
 /* Has the file system on this device others too? 0, 1 or -errno (superblock_io.c). */
 int superblock_names_more(const char *path);
 
+/* Can it be read, and has it a btrfs? */
+int superblock_is_btrfs(const char *path);
+
 /* Wait up to 25 s until no LVM command has the lock of this group. They get SIGINT after 5 s and SIGKILL after 20 s;
  * sooner once the lease has ended (volumes_lock_io.c). */
 void volumes_lock_free(const struct keeper *keeper, const char *group);

@@ -53,6 +53,18 @@ int superblock_names_more(const char *path)
 	return error ? -error : has_more;
 }
 
+int superblock_is_btrfs(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int is_btrfs, ignored;
+
+	if (fd < 0)
+		return 0;
+	is_btrfs = field_read(fd, BTRFS_MAGIC_AT, 8, &ignored) == btrfs_magic;
+	close(fd);
+	return is_btrfs;
+}
+
 int storage_whole_check(const struct keeper *keeper, const char *path, const char *options,
 			struct err *err)
 {

@@ -35,13 +35,24 @@ enum {
 int taken_read(const struct keeper *keeper, const struct resource *resource, struct taken *taken)
 {
 	char *rest = taken->text, *device;
+	int used = 0;
 
 	storage_marked(keeper, resource, taken->text, sizeof taken->text);
 	device = strsep(&rest, "\n");
 	taken->number = strsep(&device, " ");
 	taken->sequence = device ? strtoull(device, &device, 10) : 0;
 	taken->origin = device ? (uint32_t)strtoul(device, &device, 10) : 0;
-	taken->fuse = device ? strtoul(device, NULL, 10) : NO_FUSE;
+	taken->fuse = device ? strtoul(device, &device, 10) : NO_FUSE;
+	if (!device || sscanf(device, "%39s %23s %n", taken->btrfs, taken->shown, &used) != 2)
+		taken->btrfs[0] = '\0';
+	taken->incarnation = used ? strtoull(device + used, NULL, 10) : 0;
+	taken->former = NULL;
+	/* S11: after btrfs replace the marked device is free, and proves nothing. */
+	if (btrfs_has_left(taken->btrfs, taken->number, taken->successor)) {
+		taken->former = taken->number;
+		taken->number = taken->successor;
+		taken->sequence = device_sequence(taken->number);
+	}
 	taken->source = strsep(&rest, "\n");
 	taken->point = rest;
 	return rest != NULL;
@@ -51,14 +62,18 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 		const struct mounted *mounted, const char *source, const char *point,
 		struct err *err)
 {
-	char mark[3 * PATH_MAX];
+	char mark[3 * PATH_MAX], id[BTRFS_ID_BYTES], btrfs[96] = "";
 	int fuse = NO_FUSE;
 
 	if (mounted && mounted->is_fuse)
 		fuse = mounted_is_of(mounted, number) ? FUSE_OF_DEVICE : FUSE_ANONYMOUS;
-	snprintf(mark, sizeof mark, "%s %llu %u %d\n%s\n%s", number,
+	btrfs_find(number, id);
+	if (id[0] && mounted && mounted_is_of(mounted, number))
+		snprintf(btrfs, sizeof btrfs, " %s %s %llu", id, mounted->number,
+			 (unsigned long long)btrfs_incarnation(id));
+	snprintf(mark, sizeof mark, "%s %llu %u %d%s\n%s\n%s", number,
 		 number[0] ? (unsigned long long)device_sequence(number) : 0,
-		 mounted ? mounted->origin : 0, fuse, source, point);
+		 mounted ? mounted->origin : 0, fuse, btrfs, source, point);
 	return storage_mark(keeper, resource, mark, err);
 }
 
@@ -143,6 +158,14 @@ static int copies_end(const struct taken *taken, int signal, enum mounts_search 
 	return taken->has_copies && only.origin && mounts_end("", &only, signal, search) > 0;
 }
 
+/* The mount table tells the device of a btrfs only by a name, which lvrename may have taken away. */
+static const char *number_shown(const struct taken *taken)
+{
+	return taken->incarnation && taken->incarnation == btrfs_incarnation(taken->btrfs)
+		       ? taken->shown
+		       : taken->number;
+}
+
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */
 static int remains_end(const struct taken *taken, int signal, enum mounts_search search)
 {
@@ -152,7 +175,7 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 	if (taken_may_be_used(taken)) {
 		const struct mounts_only overlays = { .point = taken->point, .is_layer = 1 };
 
-		if (!mounts_end(taken->number, NULL, signal, search) && signal) {
+		if (!mounts_end(number_shown(taken), NULL, signal, search) && signal) {
 			mounts_end("", &overlays, signal, search);
 			mounts_detached_end(taken->number, taken->point, signal, search);
 		}

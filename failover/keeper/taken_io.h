@@ -10,6 +10,7 @@
 #include <limits.h>
 
 #include "failover/keeper/keeper.h"
+#include "host/btrfs.h"
 #include "host/mounted.h"
 
 /* An anonymous one shows no device, though its daemon may have one. */
@@ -22,6 +23,12 @@ struct taken {
 	uint64_t sequence;  /* of its disk; 0: unknown */
 	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
 	enum taken_fuse fuse;
+	char btrfs[BTRFS_ID_BYTES];	 /* its UUID; "": it is none, or has not been seen yet */
+	char shown[DEVICE_NUMBER_BYTES]; /* its number in the mount table */
+	uint64_t incarnation;		 /* of the btrfs that had this number */
+	/* Not NULL: the mark has this device, but that btrfs is mounted without it. `number` and `sequence` are of one that it has. */
+	const char *former;
+	char successor[DEVICE_NUMBER_BYTES];
 	const char *source; /* as the package names it: a node may go to another disk */
 	const char *point;
 	int has_no_folder;  /* the package has not mounted it; `point` is the device */

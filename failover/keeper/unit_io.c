@@ -119,7 +119,9 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 	}
 	if (is_down_with_later(keeper, unit))
 		return 0;
-	return err_set(err, RC_STATE, "see systemctl status", "it is not active");
+	return err_set(err, RC_STATE,
+		       "see systemctl status, and its Condition and StopWhenUnneeded lines",
+		       "it is not active");
 }
 
 /* At a restart, the unit's stop may have stopped them. The start of an active one would run what it requires again. */

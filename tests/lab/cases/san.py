@@ -8,7 +8,7 @@ from pair import PATIENCE, Pair
 
 RULES = "/lib/udev/rules.d/"
 UDEV = ["/sbin/lvm", "/sbin/dmsetup", "/bin/udevadm", "/lib/udev/scsi_id",
-        *(RULES + name for name in ("55-dm*", "56-lvm*", "60-block*", "60-persistent-storage.rules", "95-dm*"))]
+        *(RULES + name for name in ("55-dm*", "56-lvm*", "60-block*", "60-persistent-storage.rules", "60-persistent-storage-dm*", "95-dm*"))]
 KPARTX = ["/sbin/kpartx", "/lib/udev/kpartx_id", RULES + "56-dm-*", RULES + "60-kpartx*"]
 FILES = {
     "/etc/fstab": "",

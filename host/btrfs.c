@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * btrfs.c - the devices of a mounted btrfs; see btrfs.h.
+ */
+#include "host/btrfs.h"
+
+#include <glob.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "host/file.h"
+
+struct member {
+	char id[BTRFS_ID_BYTES], number[DEVICE_NUMBER_BYTES];
+};
+
+/* `id` may be "*", and `number` NULL for any. Returns whether there is one. */
+static int member_find(const char *id, const char *number, struct member *found)
+{
+	char pattern[96];
+	glob_t all = { 0 };
+	int is_found = 0;
+
+	snprintf(pattern, sizeof pattern, "/sys/fs/btrfs/%s/devices/*/dev", id);
+	glob(pattern, 0, NULL, &all);
+	for (size_t i = 0; i < all.gl_pathc && !is_found; i++) {
+		if (file_read(all.gl_pathv[i], found->number, sizeof found->number) <= 0)
+			continue;
+		found->number[strcspn(found->number, "\n")] = '\0';
+		is_found = (!number || strcmp(found->number, number) == 0) &&
+			   sscanf(all.gl_pathv[i], "/sys/fs/btrfs/%39[^/]", found->id) == 1;
+	}
+	globfree(&all);
+	return is_found;
+}
+
+void btrfs_find(const char *number, char id[BTRFS_ID_BYTES])
+{
+	struct member found;
+
+	snprintf(id, BTRFS_ID_BYTES, "%s", member_find("*", number, &found) ? found.id : "");
+}
+
+int btrfs_is_same(const char *one, const char *other)
+{
+	struct member first, second;
+
+	return strcmp(one, other) == 0 ||
+	       (member_find("*", one, &first) && member_find(first.id, other, &second));
+}
+
+int btrfs_has_left(const char *id, const char *former, char now[DEVICE_NUMBER_BYTES])
+{
+	struct member found;
+
+	if (!id[0] || member_find(id, former, &found) || !member_find(id, NULL, &found))
+		return 0;
+	memcpy(now, found.number, sizeof found.number);
+	return 1;
+}
+
+/* The folder is made at the first mount, and sysfs counts its inodes up. */
+uint64_t btrfs_incarnation(const char *id)
+{
+	char folder[64];
+	struct stat found;
+
+	snprintf(folder, sizeof folder, "/sys/fs/btrfs/%s", id);
+	return id[0] && stat(folder, &found) == 0 ? found.st_ino : 0;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * btrfs.h - which devices has a mounted btrfs? They can change while it is mounted, and the mount table names only one.
+ *
+ * Callers: mounted.c, mounts.c, and the keeper. The source is /sys/fs/btrfs: btrfs(5). Numbers are those of device.h.
+ * No call waits.
+ */
+#ifndef HOLDFAST_BTRFS_H
+#define HOLDFAST_BTRFS_H
+
+#include "host/device.h"
+
+enum { BTRFS_ID_BYTES = 40 };
+
+/* The UUID of the mounted btrfs that has this device; "": none has it. */
+void btrfs_find(const char *number, char id[BTRFS_ID_BYTES]);
+
+/* Are they one device, or in one mounted btrfs? */
+int btrfs_is_same(const char *one, const char *other);
+
+/* Is that btrfs mounted without the device `former`? Then `now` is one that it has. */
+int btrfs_has_left(const char *id, const char *former, char now[DEVICE_NUMBER_BYTES]);
+
+/* It lasts from the first mount to the last unmount, as does the number in the mount table. 0: it is not mounted. */
+uint64_t btrfs_incarnation(const char *id);
+
+#endif

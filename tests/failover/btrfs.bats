@@ -1,0 +1,84 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# btrfs.bats - holdfast-keeper with a btrfs whose devices change while it is mounted (S11).
+
+bats_require_minimum_version 1.5.0
+load keeper
+
+setup_file() {
+	grep -qw btrfs /proc/filesystems && [ -c /dev/btrfs-control ] || skip "needs btrfs in the kernel"
+	box_up && inside mount -t tmpfs -o mode=755 nodes /dev/shm
+}
+teardown_file() { box_down; }
+
+# $old has a btrfs, and $new is empty. Both end with the test.
+disks_make() {
+	local device held
+	truncate -s 300M "$T/old" "$T/new"
+	mkfs.btrfs -q "$T/old"
+	old=$(losetup --find --show "$T/old") && new=$(losetup --find --show "$T/new") || skip "needs loop devices"
+	for device in "$old" "$new"; do
+		exec {held}<"$device"
+		losetup --detach "/proc/self/fd/$held"
+	done
+}
+
+# Somebody works in it, in a namespace of his own.
+starts_with_user() {
+	start "fs_name $1" "fs_directory /run/$P" 'fs_type btrfs'
+	await 'running*'
+	inside setsid -f unshare --mount sh -c "cd /run/$P && exec sleep 1078" &>/dev/null
+	eventually pid_of 'sleep 1078'
+}
+
+is_unmounted() { ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep /run/$P"; }
+
+@test "after btrfs replace the package runs on, and a stop at any time ends it" {
+	disks_make
+	starts_with_user "$old"
+	inside btrfs replace start -B "$old" "$new" "/run/$P"
+	eventually logged 'its btrfs has moved'
+	inside btrfs replace start -B "$new" "$old" "/run/$P"
+	halt
+	is_unmounted
+}
+
+@test "so it is after btrfs device add and remove" {
+	disks_make
+	starts_with_user "$old"
+	inside btrfs device add "$new" "/run/$P"
+	inside btrfs device remove "$old" "/run/$P"
+	halt
+	is_unmounted
+}
+
+@test "a btrfs on two devices stops, and is freed, by the name of either" {
+	disks_make
+	mkfs.btrfs -qf "$old" "$new"
+	for device in "$old" "$new"; do
+		starts_with_user "$device"
+		halt
+		is_unmounted
+		inside mount "$device" "/run/$P"
+		inside lockd --free "$device"
+	done
+}
+
+@test "its users are found though the name in the mount table is gone" {
+	disks_make
+	inside cp -a "$old" /dev/shm/volume
+	starts_with_user /dev/shm/volume
+	inside rm /dev/shm/volume
+	halt
+	is_unmounted
+}
+
+@test "S12: a clone in its place fails the package" {
+	disks_make
+	dd if="$old" of="$new" bs=1M conv=sparse,fsync
+	start "fs_name $old" "fs_directory /run/$P" 'fs_type btrfs'
+	await 'running*'
+	inside sh -ec "umount /run/$P; mount $new /run/$P"
+	await 'failing*something else is mounted*'
+}
