@@ -17,6 +17,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "host/clock.h"
 #include "host/disk_identity.h"
 #include "host/file.h"
 
@@ -432,6 +433,43 @@ int device_flush(const char *path, struct err *err)
 int device_refresh(const char *path, struct err *err)
 {
 	return caches_each(path, node_refresh, err);
+}
+
+/* It needs the device for itself, and another process may just be asking whether that is free. Returns 0 or errno. */
+static int block_size_set(int fd, int bytes)
+{
+	enum { TRIES = 5, AGAIN_MS = 5 };
+
+	for (int tries = 1; ioctl(fd, BLKBSZSET, &bytes); tries++) {
+		if (errno != EBUSY || tries == TRIES)
+			return errno;
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	return 0;
+}
+
+/* The kernel takes all pages away when the cache gets another block size. */
+static int node_evict(const char *path, struct err *err)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	int block = 0, sector = 0, error;
+
+	if (fd < 0 || ioctl(fd, BLKBSZGET, &block) || ioctl(fd, BLKSSZGET, &sector))
+		error = errno;
+	else
+		error = block_size_set(fd, block > sector ? sector : 2 * sector)
+				?: block_size_set(fd, block);
+	if (fd >= 0)
+		close(fd);
+	if (!error || error == EBUSY || error == EINVAL)
+		return 0;
+	return err_set(err, RC_UNREACHABLE, "check the device", "%s: cannot empty its cache: %s",
+		       path, strerror(error));
+}
+
+int device_evict(const char *path, struct err *err)
+{
+	return device_refresh(path, err) ?: caches_each(path, node_evict, err);
 }
 
 int device_drain(const char *path, struct err *err)

@@ -100,6 +100,11 @@ int device_flush(const char *path, struct err *err);
 /* The same for a new holder. It is no error that the reservation has refused an earlier write of this node. */
 int device_refresh(const char *path, struct err *err);
 
+/* device_refresh() leaves the pages that a reader has mapped, or spliced into a pipe. This takes those too.
+ * Nobody may be writing, for such a write could be lost. They stay if the kernel has claimed the device, as kpartx does with the
+ * whole disk, or if it allows only one block size: with sectors of a page, before Linux 6.15. */
+int device_evict(const char *path, struct err *err);
+
 /* Write the dirty pages of it alone, without its partitions, and forget all. A page whose write fails is not written again, and that is no error.
  * Without dirty pages nothing goes to the disk. 0; RC_UNREACHABLE. */
 int device_drain(const char *path, struct err *err);

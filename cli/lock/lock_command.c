@@ -54,7 +54,7 @@ static void devices_refresh(const struct cli *cli)
 	int rc = lock_run_devices_check(cli->args[0], NULL, &err);
 
 	for (unsigned i = 0; i < lock_run_given.devices_count && rc == 0; i++)
-		rc = device_refresh(lock_run_given.devices[i], &err);
+		rc = device_evict(lock_run_given.devices[i], &err);
 	if (rc) {
 		cli_fail(cli, &err);
 		_exit(LOCK_EXIT_FAILED);

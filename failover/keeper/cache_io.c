@@ -1,16 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * cache_io.c - this node's cache of the devices of a file system (S5); see storage.h.
+ * cache_io.c - this node's cache of a package's devices (S5); see storage.h.
  *
  * fsck and daemons of FUSE go through that cache. The kernel empties it at the last close, so any reader keeps it.
  * Then a start could read old blocks, and an fsck that was killed could write after the package has moved.
  * lockd flushes the guarded disks. The others are listed in a mark, a node on each line.
  */
 #include <string.h>
+#include <unistd.h>
 
 #include "failover/keeper/storage.h"
 #include "host/device.h"
 #include "host/loop_device.h"
+
+/* The mark keeps a start that is made again from doing it beside the package's own writers. */
+int storage_evict(const struct keeper *keeper, struct err *err)
+{
+	const char *paths[CLUSTER_GUARDS_MAX];
+	const unsigned count = storage_devices(keeper, paths);
+	char word[2];
+
+	if (!count || storage_marked_as(keeper, NULL, "evicted", word, sizeof word))
+		return 0;
+	for (unsigned i = 0; i < count; i++)
+		if (access(paths[i], F_OK) == 0 && device_evict(paths[i], err))
+			return err->rc;
+	return storage_mark_as(keeper, NULL, "evicted", "yes", err);
+}
 
 struct taking {
 	const struct keeper *keeper;
@@ -25,7 +41,8 @@ static int device_take(const char *name, const char *node, struct taking *taking
 	if (rc == RC_BUSY)
 		return err_set(err, rc, "unmount it, and take it out of /etc/fstab",
 			       "%s: is mounted or used elsewhere on this node", name);
-	if (rc || device_loop_check(node, LOOPS_WRITABLE, err) || device_refresh(node, err))
+	if (rc || storage_owner_check(taking->keeper, node, err) ||
+	    device_loop_check(node, LOOPS_WRITABLE, err) || device_evict(node, err))
 		return err->rc;
 	if (!storage_is_guarded(taking->keeper, node))
 		snprintf(taking->unguarded + used, sizeof taking->unguarded - used, "%s\n", node);

@@ -343,6 +343,7 @@ static int call_prepare(const struct keeper *keeper, const struct keeper_core *c
 	     optional(driver_of(resource)->start_begin, keeper, resource, err)) ||
 	    group_choose(keeper, resource, it->call, err) ||
 	    (begins_package(core, item) && strays_end(keeper, err)) ||
+	    (begins_package(core, item) && storage_evict(keeper, err)) ||
 	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
 	    (is_program(resource) && program_environment(keeper, err)))
 		return err->rc ?: RC_INTERNAL;

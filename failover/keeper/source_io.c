@@ -117,6 +117,31 @@ int source_name_check(const struct keeper *keeper, const char *name, struct err 
 		       name);
 }
 
+static int member_owner_check(const char *node, void *keeper, struct err *err)
+{
+	return storage_owner_check(keeper, node, err);
+}
+
+/* The release of another lock could not free a disk that has a part of this file system. */
+static int members_owner_check(const struct keeper *keeper, const char *source, const char *options,
+			       struct err *err)
+{
+	char path[PATH_MAX], number[DEVICE_NUMBER_BYTES];
+	struct err ignored;
+
+	/* As by logdev= or journal_path=. */
+	for (const char *at = options; (at = strstr(at, "=/dev/"));) {
+		at++;
+		snprintf(path, sizeof path, "%.*s", (int)strcspn(at, ", \t"), at);
+		if (storage_owner_check(keeper, path, err))
+			return err->rc;
+	}
+	if (keeper->conf->guards_count == storage_guards(keeper) ||
+	    device_number(source, number, &ignored))
+		return 0;
+	return storage_members_each(source, member_owner_check, (void *)keeper, err);
+}
+
 /* S11: a loop device that mount(8) makes has no name here, so the stop could not find all its mounts. */
 int source_end_check(const struct keeper *keeper, const char *source, const char *options,
 		     struct err *err)
@@ -137,5 +162,6 @@ int source_end_check(const struct keeper *keeper, const char *source, const char
 			       "%.200s: would be mounted through a loop device, whose end cannot "
 			       "be proven",
 			       source);
-	return storage_whole_check(keeper, source, options, err);
+	return storage_whole_check(keeper, source, options, err)
+		       ?: members_owner_check(keeper, source, words, err);
 }

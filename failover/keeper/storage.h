@@ -87,6 +87,9 @@ int file_system_agent_is_mounted(const struct keeper *keeper, const struct resou
 
 /* ---- cache_io.c. These calls may wait for a disk. ---- */
 
+/* Before anything of the package runs: take even those pages of its guarded disks away that a reader holds. */
+int storage_evict(const struct keeper *keeper, struct err *err);
+
 /* Before fsck and mount: see that all devices of the file system on `node` are free, and drop what this node has read of them.
  * `name` is for the message. RC_BUSY: one is in use. */
 int storage_caches_take(const struct keeper *keeper, const struct resource *resource,

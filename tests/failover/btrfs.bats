@@ -65,6 +65,17 @@ is_unmounted() { ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep /run
 	done
 }
 
+@test "S5: a stop leaves no dirty page of either device" {
+	disks_make
+	mkfs.btrfs -qf "$old" "$new"
+	start "fs_name $old" "fs_directory /run/$P" 'fs_type btrfs'
+	await 'running*'
+	inside umount "/run/$P"
+	echo late | tee "$old" "$new"
+	halt
+	for disk in old new; do cmp -n 5 "$T/$disk" <(echo late); done
+}
+
 @test "its users are found though the name in the mount table is gone" {
 	disks_make
 	inside cp -a "$old" /dev/shm/volume

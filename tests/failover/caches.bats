@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# caches.bats - a mere reader keeps a node's cache of a disk that is not guarded. No old block may come of that (S5).
+# caches.bats - a mere reader keeps a node's cache of a shared disk. No old block may come of that (S5).
 #
 # Each node has its own loop device on a common file: one disk, and two caches.
 
@@ -51,4 +51,39 @@ share() {
 	eventually test -e repairing
 	on a holdfast package stop db
 	cmp -n 8 data.disk <(echo repaired)
+}
+
+@test "a reader on the standby has mapped a guarded disk: the service sees what the other node has written" {
+	cat >bare.py <<-EOF
+		import os, socket, time
+		disk, name = os.open("/dev/shared/db", os.O_RDWR | os.O_SYNC), socket.gethostname()
+		found = os.pread(disk, 1, 512).decode().strip("\0")
+		os.pwrite(disk, name.encode(), 512)
+		print(name, "finds", found or "nothing", file=open("$PWD/story", "a"), flush=True)
+		time.sleep(600)
+	EOF
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on b setsid -f python3 -c 'import mmap, os, time
+kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print(kept[0], flush=True); time.sleep(600)' &>mapped
+	eventually grep -x 0 mapped
+	on a holdfast package add db --node a --node b -- /usr/bin/python3 -S "$PWD/bare.py"
+	eventually story_is 'a finds nothing'
+	on a holdfast package move db b
+	eventually grep -q ^b story
+	story_is 'a finds nothing,b finds a'
+}
+
+@test "a journal on the guarded disk of another package is refused" {
+	cluster 2 --packages --shared db --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	is_refused() {
+		printf '%s\n' 'package_name db' 'node_name a' 'takeover_proof all' 'fs_name /dev/shared/db' 'fs_directory /run/db' "$@" >db.conf
+		run -1 on a cmcheckconf -P db.conf
+		[[ $output == *"is guarded for other"* ]]
+	}
+	is_refused 'fs_mount_opt "-o logdev=/dev/shared/other,noatime"'
+	on a holdfast package add other --node a -- /bin/sleep 900
+	on a sh -c 'loop=/dev/loop$(stat -Lc %Lr /dev/shared/other); [ -b $loop ] || { touch $loop && mount --bind /dev/shared/other $loop; }'
+	on a mke2fs -qF -O journal_dev -b 4096 -E nodiscard /dev/shared/other 32M
+	on a holdfast lock run db -- mkfs.ext4 -qF -b 4096 -E nodiscard -J device=/dev/shared/other /dev/shared/db
+	is_refused
 }

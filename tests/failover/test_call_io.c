@@ -134,6 +134,12 @@ unsigned storage_guards(const struct keeper *of)
 	return 0;
 }
 
+int storage_evict(const struct keeper *of, struct err *err)
+{
+	(void)of, (void)err;
+	return 0;
+}
+
 int storage_refresh(const struct keeper *of, struct err *err)
 {
 	(void)of, (void)err;
