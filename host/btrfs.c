@@ -4,10 +4,15 @@
  */
 #include "host/btrfs.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
+#include <linux/btrfs.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "host/file.h"
 
@@ -68,4 +73,20 @@ uint64_t btrfs_incarnation(const char *id)
 
 	snprintf(folder, sizeof folder, "/sys/fs/btrfs/%s", id);
 	return id[0] && stat(folder, &found) == 0 ? found.st_ino : 0;
+}
+
+int btrfs_register(const char *node, struct err *err)
+{
+	const int fd = open("/dev/btrfs-control", O_RDWR | O_CLOEXEC);
+	struct btrfs_ioctl_vol_args device = { 0 };
+	int rc = 0;
+
+	snprintf(device.name, sizeof device.name, "%s", node);
+	if (fd < 0 || ioctl(fd, BTRFS_IOC_SCAN_DEV, &device))
+		rc = err_set(err, RC_UNREACHABLE, "try btrfs device scan",
+			     "%.200s: cannot be registered at /dev/btrfs-control: %s", node,
+			     strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return rc;
 }

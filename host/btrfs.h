@@ -3,7 +3,7 @@
  * btrfs.h - which devices has a mounted btrfs? They can change while it is mounted, and the mount table names only one.
  *
  * Callers: mounted.c, mounts.c, and the keeper. The source is /sys/fs/btrfs: btrfs(5). Numbers are those of device.h.
- * No call waits.
+ * Only btrfs_register() can wait.
  */
 #ifndef HOLDFAST_BTRFS_H
 #define HOLDFAST_BTRFS_H
@@ -23,5 +23,8 @@ int btrfs_has_left(const char *id, const char *former, char now[DEVICE_NUMBER_BY
 
 /* It lasts from the first mount to the last unmount, as does the number in the mount table. 0: it is not mounted. */
 uint64_t btrfs_incarnation(const char *id);
+
+/* Tell the kernel of a device, as `btrfs device scan` does. A mount uses only those that it knows. RC_UNREACHABLE. */
+int btrfs_register(const char *node, struct err *err);
 
 #endif

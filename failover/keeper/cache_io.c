@@ -10,10 +10,12 @@
 #include <unistd.h>
 
 #include "failover/keeper/storage.h"
+#include "host/btrfs.h"
 #include "host/device.h"
 #include "host/loop_device.h"
 
-/* The mark keeps a start that is made again from doing it beside the package's own writers. */
+/* S11: somebody may have mounted a disk during the wait for the lock.
+ * The mark keeps a start that is made again from doing it beside the package's own writers. */
 int storage_evict(const struct keeper *keeper, struct err *err)
 {
 	const char *paths[CLUSTER_GUARDS_MAX];
@@ -23,7 +25,9 @@ int storage_evict(const struct keeper *keeper, struct err *err)
 	if (!count || storage_marked_as(keeper, NULL, "evicted", word, sizeof word))
 		return 0;
 	for (unsigned i = 0; i < count; i++)
-		if (access(paths[i], F_OK) == 0 && device_evict(paths[i], err))
+		if (access(paths[i], F_OK) == 0 &&
+		    (device_may_be_used(paths[i], err) ||
+		     device_loop_check(paths[i], LOOPS_ALL, err) || device_evict(paths[i], err)))
 			return err->rc;
 	return storage_mark_as(keeper, NULL, "evicted", "yes", err);
 }
@@ -49,9 +53,12 @@ static int device_take(const char *name, const char *node, struct taking *taking
 	return 0;
 }
 
+/* udev hears nothing when another node adds a device to a btrfs. */
 static int member_take(const char *node, void *taking, struct err *err)
 {
-	return device_take(node, node, taking, err);
+	if (device_take(node, node, taking, err))
+		return err->rc;
+	return superblock_is_btrfs(node) ? btrfs_register(node, err) : 0;
 }
 
 int storage_caches_take(const struct keeper *keeper, const struct resource *resource,

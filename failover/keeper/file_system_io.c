@@ -303,8 +303,13 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 static int device_prepare(const struct keeper *keeper, const struct resource *resource,
 			  const char *name, const char *source, struct err *err)
 {
-	return storage_caches_take(keeper, resource, name, source, err)
-		       ?: storage_bearer_check(name, source, err);
+	if (storage_caches_take(keeper, resource, name, source, err) ||
+	    storage_bearer_check(name, source, err))
+		return err->rc;
+	/* S12: of disks that are not guarded, the first check may have read an old cache. */
+	return storage_is_guarded(keeper, source)
+		       ? storage_members_check(source, err)
+		       : source_identity_check(keeper, name, source, err);
 }
 
 /* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */

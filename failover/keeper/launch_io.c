@@ -208,6 +208,8 @@ pid_t launch_start(const struct launch *launch, struct err *err)
 	return pid;
 }
 
+#define LVM_WARNING "  WARNING: "
+
 /* The reason that an agent gives, or else the last line that is not indented. */
 static void last_words(int log, off_t from, char *words, size_t size)
 {
@@ -222,6 +224,8 @@ static void last_words(int log, off_t from, char *words, size_t size)
 			best = line + strlen(OCF_REASON);
 			break;
 		}
+		if (*best && strncmp(line, LVM_WARNING, strlen(LVM_WARNING)) == 0)
+			continue;
 		if (*line > ' ' || (*line && *best <= ' '))
 			best = line;
 	}

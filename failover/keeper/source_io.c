@@ -162,6 +162,11 @@ int source_end_check(const struct keeper *keeper, const char *source, const char
 			       "%.200s: would be mounted through a loop device, whose end cannot "
 			       "be proven",
 			       source);
+	if (options_have(words, "degraded") && !options_are_read_only(words))
+		return err_set(err, RC_CONFIG,
+			       "remove that option, and repair a mirror under holdfast lock run",
+			       "%.200s: with degraded, each node could write to another half of it",
+			       source);
 	return storage_whole_check(keeper, source, options, err)
 		       ?: members_owner_check(keeper, source, words, err);
 }

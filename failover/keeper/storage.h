@@ -87,7 +87,8 @@ int file_system_agent_is_mounted(const struct keeper *keeper, const struct resou
 
 /* ---- cache_io.c. These calls may wait for a disk. ---- */
 
-/* Before anything of the package runs: take even those pages of its guarded disks away that a reader holds. */
+/* Before anything of the package runs: take even those pages of its guarded disks away that a reader holds.
+ * RC_BUSY: one is in use. */
 int storage_evict(const struct keeper *keeper, struct err *err);
 
 /* Before fsck and mount: see that all devices of the file system on `node` are free, and drop what this node has read of them.

@@ -32,6 +32,7 @@ enum {
 	PREFIX_BYTES = 264,
 	REPORT_BYTES = 32768,
 	SCOPE_BYTES = 16384,
+	START_TRIES = 2,
 	STOP_TRIES = 5,
 	AGAIN_MS = 200,
 	NEEDS_MS = 10000
@@ -455,9 +456,12 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 	if (!is_marked && (is_active(&choice) || volumes_are_active(choice.group, NULL)))
 		return err_set(err, RC_BUSY, "use vgchange -an, and vgchange --setautoactivation n",
 			       "volume group %s: is active outside its package", resource->name);
-	if (group_own(resource, &facts, err) || storage_mark(keeper, resource, choice.uuid, err) ||
-	    activation_set(choice.group, "-ay", &facts.scope, err))
+	if (group_own(resource, &facts, err) || storage_mark(keeper, resource, choice.uuid, err))
 		return err->rc;
+	/* LVM 2.03 activates a thin pool whose pvmove was interrupted only at the second call. */
+	for (int tries = 1; activation_set(choice.group, "-ay", &facts.scope, err); tries++)
+		if (tries == START_TRIES)
+			return err->rc;
 	return check(keeper, resource, err);
 }
 

@@ -7,7 +7,7 @@ bats_require_minimum_version 1.5.0
 load keeper
 
 setup_file() {
-	grep -qw btrfs /proc/filesystems && [ -c /dev/btrfs-control ] || skip "needs btrfs in the kernel"
+	[[ -d /sys/fs/btrfs && -c /dev/btrfs-control ]] || skip "needs btrfs in the kernel"
 	box_up && inside mount -t tmpfs -o mode=755 nodes /dev/shm
 }
 teardown_file() { box_down; }
@@ -17,7 +17,8 @@ disks_make() {
 	local device held
 	truncate -s 300M "$T/old" "$T/new"
 	mkfs.btrfs -q "$T/old"
-	old=$(losetup --find --show "$T/old") && new=$(losetup --find --show "$T/new") || skip "needs loop devices"
+	old=$(losetup --find --show "$T/old") || skip "needs loop devices"
+	new=$(losetup --find --show "$T/new")
 	for device in "$old" "$new"; do
 		exec {held}<"$device"
 		losetup --detach "/proc/self/fd/$held"
@@ -63,6 +64,29 @@ is_unmounted() { ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep /run
 		inside mount "$device" "/run/$P"
 		inside lockd --free "$device"
 	done
+}
+
+@test "it starts on a node that has never heard of its second device, and never on a half" {
+	disks_make
+	mkfs.btrfs -qf "$old" "$new"
+	btrfs device scan --forget "$old" "$new"
+	run ! validate "fs_name $old" "fs_directory /run/$P" 'fs_mount_opt "-o degraded"'
+	[[ $output == *"another half"* ]]
+	starts_with_user "$old"
+	halt
+}
+
+@test "S12: an old superblock in the cache does not hide the copy of a device" {
+	local clone held
+	disks_make
+	head -c 1M "$old" >/dev/null
+	mkfs.btrfs -qf "$T/old" "$T/new"
+	cp "$T/new" "$T/clone"
+	clone=$(losetup --find --show "$T/clone")
+	exec {held}<"$clone"
+	losetup --detach "/proc/self/fd/$held"
+	start "fs_name $old" "fs_directory /run/$P" 'fs_type btrfs'
+	await 'halted*hide the copy*'
 }
 
 @test "S5: a stop leaves no dirty page of either device" {

@@ -87,3 +87,16 @@ kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print
 	on a holdfast lock run db -- mkfs.ext4 -qF -b 4096 -E nodiscard -J device=/dev/shared/other /dev/shared/db
 	is_refused
 }
+
+@test "S11: a mount that is made while the package waits for its lock bars the start" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a setsid -f holdfast lock run db -- sh -c "cd $PWD; touch held; until [ -e go ]; do sleep 0.1; done" &>run.log
+	eventually test -e held
+	printf '%s\n' 'package_name db' 'node_name b' "script_log_file $PWD/db.log" 'service_name s' 'service_cmd "/bin/sleep 600"' >db.conf
+	must a package-apply "\"texts\":[$(jq -Rs . db.conf)]"
+	eventually db_says b 'tostring | contains("is held by")'
+	on b mount -o ro,noload /dev/shared/db /mnt
+	touch go
+	eventually noted 'is in use on this node'
+	run ! noted 'is running'
+}

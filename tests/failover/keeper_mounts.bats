@@ -19,7 +19,9 @@ teardown_file() { box_down; }
 	# The cache lasts while the device is open, and the device goes with its last user.
 	exec {held}<"$device"
 	losetup --detach "$device"
-	cat "$device" >/dev/null
+	inside setsid -f python3 -c 'import mmap, time
+kept = mmap.mmap(0, 4 << 20, prot=mmap.PROT_READ); print(len(kept[:]), flush=True); time.sleep(600)' <"$device" &>"$T/mapped"
+	eventually grep -x 4194304 "$T/mapped"
 	dd if="$T/new.disk" of="$T/old.disk" conv=notrunc
 	start "fs_name $device" 'fs_directory /run/fresh' 'fs_type ext4' 'fs_fsck_opt -f'
 	await '@(running|halted)*'

@@ -251,6 +251,20 @@ block() { yes "$1" | head -c 4096; }
 	[ -z "$(losetup --associated "${device}p1")" ]
 }
 
+@test "somebody has mapped a partition: the command reads what is on the disk" {
+	losetup --detach "$device"
+	device=$(losetup --find --show --partscan data)
+	addpart "$device" 1 2048 20000
+	[ -b "${device}p1" ] || skip "partitions get no nodes here"
+	python3 -c 'import mmap, time
+kept = mmap.mmap(0, 4096, prot=mmap.PROT_READ); print(kept[0], flush=True); time.sleep(600)' <"${device}p1" >mapped 3>&- &
+	others+=("$!")
+	eventually test -s mapped
+	block 1 >first
+	dd if=first of=data bs=4k seek=256 conv=notrunc status=none
+	run_on a --device "$device" x -- cmp -n 4096 first "${device}p1"
+}
+
 @test "a loop device on the whole disk counts for the partition in which it begins" {
 	losetup --detach "$device"
 	device=$(losetup --find --show --partscan data)
