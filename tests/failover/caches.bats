@@ -94,9 +94,9 @@ kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print
 	eventually test -e held
 	printf '%s\n' 'package_name db' 'node_name b' "script_log_file $PWD/db.log" 'service_name s' 'service_cmd "/bin/sleep 600"' >db.conf
 	must a package-apply "\"texts\":[$(jq -Rs . db.conf)]"
-	eventually db_says b 'tostring | contains("is held by")'
+	noted 'is held by a'
 	on b mount -o ro,noload /dev/shared/db /mnt
 	touch go
-	eventually noted 'is in use on this node'
-	run ! noted 'is running'
+	noted 'is in use on this node'
+	run ! grep 'is running' db.log
 }
