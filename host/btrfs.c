@@ -8,10 +8,12 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <linux/btrfs.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "host/file.h"
@@ -89,4 +91,25 @@ int btrfs_register(const char *node, struct err *err)
 	if (fd >= 0)
 		close(fd);
 	return rc;
+}
+
+const char *btrfs_upkeep_cancel(int folder)
+{
+	struct btrfs_ioctl_dev_replace_args replace = { .cmd = BTRFS_IOCTL_DEV_REPLACE_CMD_CANCEL };
+	const char *cancelled = NULL;
+	struct statfs found;
+	int fd;
+
+	if (fstatfs(folder, &found) || (uint32_t)found.f_type != BTRFS_SUPER_MAGIC)
+		return NULL;
+	fd = openat(folder, ".", O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return NULL;
+	if (ioctl(fd, BTRFS_IOC_DEV_REPLACE, &replace) == 0 &&
+	    replace.result == BTRFS_IOCTL_DEV_REPLACE_RESULT_NO_ERROR)
+		cancelled = "replace";
+	else if (ioctl(fd, BTRFS_IOC_SCRUB_CANCEL, NULL) == 0)
+		cancelled = "scrub";
+	close(fd);
+	return cancelled;
 }

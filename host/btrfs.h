@@ -3,7 +3,7 @@
  * btrfs.h - which devices has a mounted btrfs? They can change while it is mounted, and the mount table names only one.
  *
  * Callers: mounted.c, mounts.c, and the keeper. The source is /sys/fs/btrfs: btrfs(5). Numbers are those of device.h.
- * Only btrfs_register() can wait.
+ * Only the last two calls can wait.
  */
 #ifndef HOLDFAST_BTRFS_H
 #define HOLDFAST_BTRFS_H
@@ -26,5 +26,9 @@ uint64_t btrfs_incarnation(const char *id);
 
 /* Tell the kernel of a device, as `btrfs device scan` does. A mount uses only those that it knows. RC_UNREACHABLE. */
 int btrfs_register(const char *node, struct err *err);
+
+/* Cancel a replace or a scrub on the file system of this folder, which may be O_PATH. On Linux 6.1 no signal ends them, and they
+ * keep it mounted. Returns which one it has cancelled; NULL: none, or it is no btrfs. */
+const char *btrfs_upkeep_cancel(int folder);
 
 #endif

@@ -472,6 +472,29 @@ int device_evict(const char *path, struct err *err)
 	return device_refresh(path, err) ?: caches_each(path, node_evict, err);
 }
 
+void device_head_forget(const char *path)
+{
+	enum { HEAD_BYTES = 4 << 20 };
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (fd < 0)
+		return;
+	posix_fadvise(fd, 0, HEAD_BYTES, POSIX_FADV_DONTNEED);
+	close(fd);
+}
+
+void devices_heads_forget(void)
+{
+	char node[DEVICE_NODE_BYTES];
+	glob_t all = { 0 };
+
+	glob("/sys/dev/block/*", 0, NULL, &all);
+	for (size_t i = 0; i < all.gl_pathc; i++)
+		if (device_node(strrchr(all.gl_pathv[i], '/') + 1, node) == 0)
+			device_head_forget(node);
+	globfree(&all);
+}
+
 int device_drain(const char *path, struct err *err)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);

@@ -105,6 +105,10 @@ int device_refresh(const char *path, struct err *err);
  * whole disk, or if it allows only one block size: with sectors of a page, before Linux 6.15. */
 int device_evict(const char *path, struct err *err);
 
+/* Try to forget what was read of the superblocks of one device, or of all. It harms no user of them, and leaves pages that are mapped or spliced. */
+void device_head_forget(const char *path);
+void devices_heads_forget(void);
+
 /* Write the dirty pages of it alone, without its partitions, and forget all. A page whose write fails is not written again, and that is no error.
  * Without dirty pages nothing goes to the disk. 0; RC_UNREACHABLE. */
 int device_drain(const char *path, struct err *err);

@@ -58,7 +58,18 @@ static int member_take(const char *node, void *taking, struct err *err)
 {
 	if (device_take(node, node, taking, err))
 		return err->rc;
-	return superblock_is_btrfs(node) ? btrfs_register(node, err) : 0;
+	return superblock_btrfs_role(node) != BTRFS_NONE ? btrfs_register(node, err) : 0;
+}
+
+/* A btrfs whose node was lost during a replace mounts only with the target. S5: that must be guarded too. */
+static void target_register(const char *node, void *context)
+{
+	struct err why;
+
+	(void)context;
+	if (device_is_free(node, &why) == 0 && superblock_btrfs_role(node) == BTRFS_TARGET &&
+	    btrfs_register(node, &why))
+		keeper_say("%s", why.text);
 }
 
 int storage_caches_take(const struct keeper *keeper, const struct resource *resource,
@@ -69,6 +80,8 @@ int storage_caches_take(const struct keeper *keeper, const struct resource *reso
 	if (device_take(name, node, &taking, err) ||
 	    storage_members_each(node, member_take, &taking, err))
 		return err->rc;
+	if (superblock_btrfs_role(node) == BTRFS_MEMBER)
+		storage_nodes_each(keeper, target_register, NULL);
 	return *taking.unguarded
 		       ? storage_mark_as(keeper, resource, "cached", taking.unguarded, err)
 		       : 0;

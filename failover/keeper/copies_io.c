@@ -33,6 +33,11 @@ static int bearers_list(const char *tag, const char *path, char *out, size_t siz
 {
 	char match[PACKAGE_TEXT_MAX];
 
+	/* S12: an old page could hide the real bearer, and leave only its copy. */
+	if (path)
+		device_head_forget(path);
+	else
+		devices_heads_forget();
 	snprintf(match, sizeof match, "--match-token=%s", tag);
 	return blkid_ask("device", match, path, out, size, err);
 }
@@ -63,7 +68,7 @@ static void device_search(const char *path, void *context)
 		return;
 	if (search->rc == 0)
 		search->rc = bearers_list(search->tag, path, line, sizeof line, search->err);
-	if (search->rc || !line[0])
+	if (search->rc || !line[0] || superblock_btrfs_role(path) == BTRFS_TARGET)
 		return;
 	if (search->found[0])
 		search->rc = ambiguous(search->tag, search->found, path, search->err);

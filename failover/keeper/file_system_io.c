@@ -136,7 +136,7 @@ static int is_replaced(const struct taken *taken)
 {
 	char node[DEVICE_NODE_BYTES];
 
-	return device_node(taken->former, node) || !superblock_is_btrfs(node);
+	return device_node(taken->former, node) || superblock_btrfs_role(node) == BTRFS_NONE;
 }
 
 /* Let the mark follow a btrfs to another device. Only checks do that, for the former device may hang. */

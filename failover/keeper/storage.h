@@ -45,8 +45,9 @@ int storage_whole_check(const struct keeper *keeper, const char *path, const cha
 /* Has the file system on this device others too? 0, 1 or -errno (superblock_io.c). */
 int superblock_names_more(const char *path);
 
-/* Can it be read, and has it a btrfs? */
-int superblock_is_btrfs(const char *path);
+/* BTRFS_NONE also if it cannot be read. The target of an unfinished replace is not counted among the devices of its btrfs. */
+enum btrfs_role { BTRFS_NONE, BTRFS_MEMBER, BTRFS_TARGET };
+enum btrfs_role superblock_btrfs_role(const char *path);
 
 /* Wait up to 25 s until no LVM command has the lock of this group. They get SIGINT after 5 s and SIGKILL after 20 s;
  * sooner once the lease has ended (volumes_lock_io.c). */

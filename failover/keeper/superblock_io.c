@@ -21,6 +21,7 @@ enum {
 	EXT_HAS_JOURNAL = 4,
 	BTRFS_MAGIC_AT = 0x10040,
 	BTRFS_DEVICES_AT = 0x10088,
+	BTRFS_DEVICE_ID_AT = 0x100c9, /* 0 on the target of a replace */
 };
 
 static const uint64_t btrfs_magic = UINT64_C(0x4d5f53665248425f); /* "_BHRfS_M" */
@@ -53,16 +54,18 @@ int superblock_names_more(const char *path)
 	return error ? -error : has_more;
 }
 
-int superblock_is_btrfs(const char *path)
+enum btrfs_role superblock_btrfs_role(const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
-	int is_btrfs, ignored;
+	enum btrfs_role role = BTRFS_NONE;
+	int error = 0;
 
 	if (fd < 0)
-		return 0;
-	is_btrfs = field_read(fd, BTRFS_MAGIC_AT, 8, &ignored) == btrfs_magic;
+		return BTRFS_NONE;
+	if (field_read(fd, BTRFS_MAGIC_AT, 8, &error) == btrfs_magic)
+		role = field_read(fd, BTRFS_DEVICE_ID_AT, 8, &error) ? BTRFS_MEMBER : BTRFS_TARGET;
 	close(fd);
-	return is_btrfs;
+	return error ? BTRFS_NONE : role;
 }
 
 int storage_whole_check(const struct keeper *keeper, const char *path, const char *options,

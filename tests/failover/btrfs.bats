@@ -79,7 +79,7 @@ is_unmounted() { ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep /run
 @test "S12: an old superblock in the cache does not hide the copy of a device" {
 	local clone held
 	disks_make
-	head -c 1M "$old" >/dev/null
+	head -c 1M "$old" "$new" >/dev/null
 	mkfs.btrfs -qf "$T/old" "$T/new"
 	cp "$T/new" "$T/clone"
 	clone=$(losetup --find --show "$T/clone")

@@ -24,9 +24,9 @@ class Stock(Pair):
 
     memory_mib = 640
 
-    def __init__(self, lab, luns, files):
+    def __init__(self, lab, luns, files, programs=()):
         super().__init__(lab, "--watchdog 60", luns=luns, files={**FILES, **lab.unpacked(UDEV), **files},
-                         programs=["fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount", "blkid", "realpath"])
+                         programs=["fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount", "blkid", "realpath", *programs])
 
     def booted(self, guest):
         super().booted(guest)
@@ -121,3 +121,48 @@ def snapshot(lab):
                "sh -c 'lvm vgchange -ay vg && mount /dev/vg/rows /rows && head -c 1000000 /dev/urandom >>/rows/new'")
         lab.check("vg-" not in run(a, "dmsetup ls"), "no volume is left")
         lab.check(before in run(a, "lvm vgchange -ay vg && md5sum /dev/vg/old"), f"it is unchanged if {first} is freed first")
+
+
+def btrfs_pair(lab):
+    """Returns the pair, and the command that replaces its disk."""
+    pair = Stock(lab, [lab.lun(16384), lab.lun(16384)], lab.modules(["btrfs"]), ["btrfs", "mkfs.btrfs", "fallocate"])
+    pair.on_both("module btrfs")
+    old, new = run(pair.a, "ls /dev/disk/by-id/wwn-*").split()
+    run(pair.b, f"mkfs.btrfs -qK -L rows {old}")
+    pair.on_both("udevadm trigger -s block; udevadm settle")
+    run(pair.b, f"""set -e
+        holdfast package add db --node b --node a --disk {old} --disk {new} --fs LABEL=rows:/srv/db:btrfs \\
+            --set script_log_file=/run/log.txt -- /bin/work
+        fallocate -l 2500M /srv/db/big; sync; cd /sys/fs/cgroup; echo +io >cgroup.subtree_control; mkdir slow
+        echo "$(cat /sys/block/$(basename $(realpath {old}))/dev) rbps=4000000" >slow/io.max
+        echo +io >slow/cgroup.subtree_control; mkdir slow/in""")
+    return pair, f"replace start -KB {old} {new}"
+
+
+def upkeep_begin(guest, command):
+    """It reads slowly, as if the disk were large."""
+    count = "$(sed -n 's/.*rbytes=\\([0-9]*\\).*/\\1+/p' /sys/fs/cgroup/slow/io.stat) 0"
+    before = int(run(guest, f"echo $(({count}))"))
+    guest.start(f"echo 0 >/sys/fs/cgroup/slow/in/cgroup.procs; exec btrfs {command} /srv/db", name=command.split()[0])
+    run(guest, f"until [ $(({count})) -gt {before + (16 << 20)} ]; do sleep 1; done")
+
+
+@case("a move cancels a scrub and a replace of btrfs, which no signal ends", bound=900, guests=2)
+def scrub(lab):
+    pair, replacing = btrfs_pair(lab)
+    for command in ("scrub start -B", replacing):
+        upkeep_begin(pair.b, command)
+        pair.check_moves()
+        lab.check(f"{command.split()[0]} is cancelled" in run(pair.b, "cat /run/log.txt"), "the package's log says so")
+
+
+@case("a btrfs is taken over in the midst of a replace", bound=900, guests=2)
+def replace(lab):
+    pair, replacing = btrfs_pair(lab)
+    upkeep_begin(pair.b, replacing)
+    run(pair.b, "echo one >/srv/db/rows; sync")
+    began = lab.now()
+    pair.b.power_cut()
+    pair.b.wait_down()
+    pair.a.wait_mark("^work begins", within=PATIENCE, after=began)
+    lab.check(pair.a.fetch("/srv/db/rows") == b"one\n", "it has its data")
