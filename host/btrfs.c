@@ -16,6 +16,7 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 
+#include "host/daemon.h"
 #include "host/file.h"
 
 struct member {
@@ -93,23 +94,26 @@ int btrfs_register(const char *node, struct err *err)
 	return rc;
 }
 
-const char *btrfs_upkeep_cancel(int folder)
+void btrfs_upkeep_cancel(int folder, const char *point)
 {
-	struct btrfs_ioctl_dev_replace_args replace = { .cmd = BTRFS_IOCTL_DEV_REPLACE_CMD_CANCEL };
-	const char *cancelled = NULL;
+	struct btrfs_ioctl_dev_replace_args replace = { .cmd = BTRFS_IOCTL_DEV_REPLACE_CMD_STATUS };
 	struct statfs found;
 	int fd;
 
 	if (fstatfs(folder, &found) || (uint32_t)found.f_type != BTRFS_SUPER_MAGIC)
-		return NULL;
+		return;
 	fd = openat(folder, ".", O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
-		return NULL;
+		return;
 	if (ioctl(fd, BTRFS_IOC_DEV_REPLACE, &replace) == 0 &&
-	    replace.result == BTRFS_IOCTL_DEV_REPLACE_RESULT_NO_ERROR)
-		cancelled = "replace";
-	else if (ioctl(fd, BTRFS_IOC_SCRUB_CANCEL, NULL) == 0)
-		cancelled = "scrub";
+	    replace.status.replace_state == BTRFS_IOCTL_DEV_REPLACE_STATE_STARTED) {
+		/* First, for this process may be killed while it waits. */
+		daemon_log(DAEMON_WARN, "%s: its btrfs replace is cancelled; start it again later",
+			   point);
+		replace.cmd = BTRFS_IOCTL_DEV_REPLACE_CMD_CANCEL;
+		ioctl(fd, BTRFS_IOC_DEV_REPLACE, &replace);
+	} else if (ioctl(fd, BTRFS_IOC_SCRUB_CANCEL, NULL) == 0) {
+		daemon_log(DAEMON_WARN, "%s: its btrfs scrub is cancelled; resume it later", point);
+	}
 	close(fd);
-	return cancelled;
 }

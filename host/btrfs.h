@@ -28,7 +28,7 @@ uint64_t btrfs_incarnation(const char *id);
 int btrfs_register(const char *node, struct err *err);
 
 /* Cancel a replace or a scrub on the file system of this folder, which may be O_PATH. On Linux 6.1 no signal ends them, and they
- * keep it mounted. Returns which one it has cancelled; NULL: none, or it is no btrfs. */
-const char *btrfs_upkeep_cancel(int folder);
+ * keep it mounted. Other file systems are left alone. `point` is for the log. */
+void btrfs_upkeep_cancel(int folder, const char *point);
 
 #endif

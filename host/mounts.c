@@ -337,7 +337,6 @@ static int space_enter(const struct mount *mount)
 static int unmount_here(const struct mounts *mounts, const struct mount *mount, int self)
 {
 	const struct mount *parent = mount->parent;
-	const char *upkeep;
 	int fd;
 
 	if (parent && has_foreign_peers(mounts, parent) && propagation_stop(parent, self))
@@ -348,9 +347,8 @@ static int unmount_here(const struct mounts *mounts, const struct mount *mount, 
 	/* Unmounted while frozen it would keep its device, and nobody would have a path to thaw it by. */
 	if (!parent && !mounts->only && mounted_thaw(fd))
 		daemon_log(DAEMON_WARN, "%s: " MOUNTED_THAWED, mount->point);
-	if (!parent && !mounts->only && (upkeep = btrfs_upkeep_cancel(fd)))
-		daemon_log(DAEMON_WARN, "%s: its btrfs %s is cancelled; start it again later",
-			   mount->point, upkeep);
+	if (!parent && !mounts->only)
+		btrfs_upkeep_cancel(fd, mount->point);
 	/* The descriptor would keep it busy. */
 	close(fd);
 	return umount2(strrchr(mount->point, '/') + 1, UMOUNT_NOFOLLOW) ? errno : 0;

@@ -153,7 +153,7 @@ def scrub(lab):
     for command in ("scrub start -B", replacing):
         upkeep_begin(pair.b, command)
         pair.check_moves()
-        lab.check(f"{command.split()[0]} is cancelled" in run(pair.b, "cat /run/log.txt"), "the package's log says so")
+    lab.check("replace is cancelled" in run(pair.b, "cat /run/log.txt"), "the package's log says so")
 
 
 @case("a btrfs is taken over in the midst of a replace", bound=900, guests=2)
