@@ -72,7 +72,7 @@ def partition(lab):
     run(a, f"""set -e; holdfast status | grep -c 'active volume' | grep -x 0
         dmsetup create user --table '0 8 linear {disk}-part1 0'; holdfast status | grep 'active volume'; dmsetup remove user""")
     run(a, f"holdfast pr keys {disk} && holdfast package stop db")
-    lab.check("belongs to one path" in run(a, f"! holdfast pr preempt {disk} 2 --key 1 --register 2>&1"), "no key is left on one path")
+    lab.check("belongs to one path" in run(a, f"! holdfast pr preempt {disk} 0x2 --key 0x1 --register 2>&1"), "no key is left on one path")
     run(b, f"dmsetup create user --table '0 8 linear {disk}-part1 0'")
     lab.check("is in use" in run(b, "! holdfast lock run db -- true 2>&1"), "a partition that is in use bars the lock")
     run(b, f"dmsetup remove user && holdfast lock run db -- dmsetup create user --table '0 8 linear {disk}-part1 0'")
