@@ -226,6 +226,6 @@ const struct mounted *mounted_visible(const char *point, const struct mounted *s
 
 int mounted_is_of(const struct mounted *mounted, const char *number)
 {
-	return mounted->btrfs[0] ? btrfs_is_same(mounted->btrfs, number)
-				 : strcmp(mounted->number, number) == 0;
+	return strcmp(mounted->number, number) == 0 ||
+	       (mounted->btrfs[0] && btrfs_is_same(mounted->btrfs, number));
 }

@@ -48,7 +48,7 @@ int mounted_thaw(int folder);
 /* Does a path inside this folder lead to a mount? */
 int mounted_below(const char *point);
 
-/* Is it a file system on this block device? */
+/* Is it a file system on this block device, or with this number? */
 int mounted_is_of(const struct mounted *mounted, const char *number);
 
 /* Decode "\040" and the like in a field of the mount table. */

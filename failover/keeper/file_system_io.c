@@ -131,15 +131,7 @@ static int is_renumbered(const struct keeper *keeper, const char *name, const st
 	       is_named_so(keeper, name, mounted, number);
 }
 
-/* S12: btrfs wipes a device that it leaves. If the former one is intact, what is mounted is a copy. */
-static int is_replaced(const struct taken *taken)
-{
-	char node[DEVICE_NODE_BYTES];
-
-	return device_node(taken->former, node) || superblock_btrfs_role(node) == BTRFS_NONE;
-}
-
-/* Let the mark follow a btrfs to another device. Only checks do that, for the former device may hang. */
+/* Let the mark follow a btrfs to another device. S12: one that was mounted anew may be a copy. */
 static void successor_note(const struct keeper *keeper, const struct resource *resource,
 			   struct taken *taken, const struct mounted *top)
 {
@@ -150,7 +142,7 @@ static void successor_note(const struct keeper *keeper, const struct resource *r
 	if (!taken->former || !taken_is(taken, top))
 		return;
 	is_named = is_named_so(keeper, taken->source, top, number);
-	if (!is_named && !is_replaced(taken))
+	if (!is_named && !taken_btrfs_lasts(taken))
 		return;
 	taken->former = NULL;
 	if (taken_write(keeper, resource, taken->number, top, taken->source, taken->point,
@@ -159,6 +151,13 @@ static void successor_note(const struct keeper *keeper, const struct resource *r
 		keeper_say("%s: its btrfs has moved to device %s; see that %s leads there on each "
 			   "node, or no start will find it",
 			   taken->point, taken->number, taken->source);
+}
+
+/* Does the mount tell what the mark lacks? A btrfs has other numbers when the admin has mounted it again. */
+static int has_news(const struct taken *taken, const struct mounted *top)
+{
+	return !taken->origin || (top->is_fuse && !taken->fuse) ||
+	       (taken->number[0] && top->btrfs[0] && !taken->former && !taken_btrfs_lasts(taken));
 }
 
 /* Read the mark, after it has learnt what is mounted. Returns how many mounts the directory has. */
@@ -173,7 +172,7 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 	char number[DEVICE_NUMBER_BYTES];
 	struct err ignored;
 
-	if (count && (!taken->origin || (top->is_fuse && !taken->fuse)) && taken_is(taken, top))
+	if (count && has_news(taken, top) && taken_is(taken, top))
 		taken_write(keeper, resource, taken->number, top, taken->source, taken->point,
 			    &ignored);
 	else if (count && !taken_is(taken, top) && is_renumbered(keeper, name, taken, top, number))

@@ -32,12 +32,11 @@ enum {
 
 /* ---- the mark ---- */
 
-int taken_read(const struct keeper *keeper, const struct resource *resource, struct taken *taken)
+int taken_parse(struct taken *taken)
 {
 	char *rest = taken->text, *device;
 	int used = 0;
 
-	storage_marked(keeper, resource, taken->text, sizeof taken->text);
 	device = strsep(&rest, "\n");
 	taken->number = strsep(&device, " ");
 	taken->sequence = device ? strtoull(device, &device, 10) : 0;
@@ -56,6 +55,22 @@ int taken_read(const struct keeper *keeper, const struct resource *resource, str
 	taken->source = strsep(&rest, "\n");
 	taken->point = rest;
 	return rest != NULL;
+}
+
+int taken_read(const struct keeper *keeper, const struct resource *resource, struct taken *taken)
+{
+	storage_marked(keeper, resource, taken->text, sizeof taken->text);
+	return taken_parse(taken);
+}
+
+int taken_btrfs_lasts(const struct taken *taken)
+{
+	return taken->incarnation && taken->incarnation == btrfs_incarnation(taken->btrfs);
+}
+
+const char *taken_number_shown(const struct taken *taken)
+{
+	return taken_btrfs_lasts(taken) ? taken->shown : taken->number;
 }
 
 int taken_write(const struct keeper *keeper, const struct resource *resource, const char *number,
@@ -158,14 +173,6 @@ static int copies_end(const struct taken *taken, int signal, enum mounts_search 
 	return taken->has_copies && only.origin && mounts_end("", &only, signal, search) > 0;
 }
 
-/* The mount table tells the device of a btrfs only by a name, which lvrename may have taken away. */
-static const char *number_shown(const struct taken *taken)
-{
-	return taken->incarnation && taken->incarnation == btrfs_incarnation(taken->btrfs)
-		       ? taken->shown
-		       : taken->number;
-}
-
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */
 static int remains_end(const struct taken *taken, int signal, enum mounts_search search)
 {
@@ -175,7 +182,7 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 	if (taken_may_be_used(taken)) {
 		const struct mounts_only overlays = { .point = taken->point, .is_layer = 1 };
 
-		if (!mounts_end(number_shown(taken), NULL, signal, search) && signal) {
+		if (!mounts_end(taken_number_shown(taken), NULL, signal, search) && signal) {
 			mounts_end("", &overlays, signal, search);
 			mounts_detached_end(taken->number, taken->point, signal, search);
 		}

@@ -2,7 +2,7 @@
  *
  * taken_io.h - what a package has mounted: its mark in the keeper's folder, and the end of all mounts of it (S11).
  *
- * Callers: file_system_io.c, volumes_io.c.
+ * Callers: file_system_io.c, volumes_io.c, thaw_io.c.
  */
 #ifndef HOLDFAST_TAKEN_IO_H
 #define HOLDFAST_TAKEN_IO_H
@@ -38,6 +38,15 @@ struct taken {
 
 /* Returns whether there is a mark. The flags are the caller's, and stay. */
 int taken_read(const struct keeper *keeper, const struct resource *resource, struct taken *taken);
+
+/* The same for a mark that is in `text` already. */
+int taken_parse(struct taken *taken);
+
+/* Is it a btrfs that has been mounted ever since the mark was written? */
+int taken_btrfs_lasts(const struct taken *taken);
+
+/* What finds its mounts. The mount table tells the device of a btrfs only by a name, which lvrename may have taken away. */
+const char *taken_number_shown(const struct taken *taken);
 
 /* `mounted` is NULL until the mount has been seen. */
 int taken_write(const struct keeper *keeper, const struct resource *resource, const char *number,

@@ -8,7 +8,6 @@
 #include <glob.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -16,6 +15,7 @@
 
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
+#include "failover/keeper/taken_io.h"
 #include "host/clock.h"
 #include "host/mapping.h"
 #include "host/mounted.h"
@@ -40,21 +40,15 @@ static int suspension_end(const char *number)
 	return is_resumed;
 }
 
-/* The mark of a mount begins with the number of its device. This cuts off the rest. */
-static int mark_has_device(char *mark)
-{
-	mark[strcspn(mark, " ")] = '\0';
-	return strchr(mark, ':') != NULL;
-}
-
 /* Not by the path in its mark, for a user may have renamed a folder on that. */
-static void device_thaw(const char *number)
+static void device_thaw(const struct taken *taken)
 {
 	char point[PATH_MAX];
 	struct err ignored;
 	int folder;
 
-	if (!suspension_end(number) || !mounted_find(number, point, sizeof point))
+	if (!suspension_end(taken->number) ||
+	    !mounted_find(taken_number_shown(taken), point, sizeof point))
 		return;
 	folder = trust_folder_open(point, 0, NULL, &ignored);
 	if (folder < 0)
@@ -65,7 +59,7 @@ static void device_thaw(const char *number)
 }
 
 /* In a child, for the kernel waits there if the disk hangs. Returns the child if it has outlasted `wait_ms`, else 0. */
-static pid_t thaw_fork(const char *number, int wait_ms)
+static pid_t thaw_fork(const struct taken *taken, int wait_ms)
 {
 	const pid_t pid = fork();
 	struct pollfd end = { .events = POLLIN };
@@ -74,7 +68,7 @@ static pid_t thaw_fork(const char *number, int wait_ms)
 		return 0;
 	if (pid == 0) {
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		device_thaw(number);
+		device_thaw(taken);
 		_exit(0);
 	}
 	end.fd = pidfd_open(pid, 0);
@@ -85,22 +79,23 @@ static pid_t thaw_fork(const char *number, int wait_ms)
 
 void storage_thaw(const struct keeper *keeper, const struct resource *resource)
 {
-	char mark[DEVICE_NUMBER_BYTES];
+	struct taken taken = { 0 };
 
-	if (storage_marked(keeper, resource, mark, sizeof mark) && mark_has_device(mark))
-		thaw_fork(mark, mapping_is_suspended(mark) ? SUSPENDED_MS + 2 * THAW_MS : THAW_MS);
+	if (taken_read(keeper, resource, &taken) && taken.number[0])
+		thaw_fork(&taken, mapping_is_suspended(taken.number) ? SUSPENDED_MS + 2 * THAW_MS
+								     : THAW_MS);
 }
 
 /* Each mark has one child at most. */
 static void marks_thaw(const glob_t *marks, pid_t *children)
 {
 	for (size_t i = 0; i < marks->gl_pathc; i++) {
-		char mark[DEVICE_NUMBER_BYTES] = "";
+		struct taken taken = { 0 };
 
 		if ((!children[i] || waitpid(children[i], NULL, WNOHANG)) &&
-		    readlink(marks->gl_pathv[i], mark, sizeof mark - 1) > 0 &&
-		    mark_has_device(mark))
-			children[i] = thaw_fork(mark, AGAIN_MS);
+		    readlink(marks->gl_pathv[i], taken.text, sizeof taken.text - 1) > 0 &&
+		    taken_parse(&taken) && taken.number[0])
+			children[i] = thaw_fork(&taken, AGAIN_MS);
 	}
 }
 

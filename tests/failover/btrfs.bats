@@ -39,8 +39,9 @@ is_unmounted() { ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep /run
 	disks_make
 	starts_with_user "$old"
 	inside btrfs replace start -B "$old" "$new" "/run/$P"
+	mkfs.btrfs -qf "$old"
 	eventually logged 'its btrfs has moved'
-	inside btrfs replace start -B "$new" "$old" "/run/$P"
+	inside btrfs replace start -fB "$new" "$old" "/run/$P"
 	halt
 	is_unmounted
 }
@@ -50,6 +51,7 @@ is_unmounted() { ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep /run
 	starts_with_user "$old"
 	inside btrfs device add "$new" "/run/$P"
 	inside btrfs device remove "$old" "/run/$P"
+	inside fsfreeze --freeze "/run/$P"
 	halt
 	is_unmounted
 }
@@ -100,11 +102,12 @@ is_unmounted() { ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep /run
 	for disk in old new; do cmp -n 5 "$T/$disk" <(echo late); done
 }
 
-@test "its users are found though the name in the mount table is gone" {
+@test "it is thawed, and its users are found, though the name in the mount table is gone" {
 	disks_make
 	inside cp -a "$old" /dev/shm/volume
 	starts_with_user /dev/shm/volume
 	inside rm /dev/shm/volume
+	inside fsfreeze --freeze "/run/$P"
 	halt
 	is_unmounted
 }
