@@ -157,7 +157,7 @@ static void successor_note(const struct keeper *keeper, const struct resource *r
 static int has_news(const struct taken *taken, const struct mounted *top)
 {
 	return !taken->origin || (top->is_fuse && !taken->fuse) ||
-	       (taken->number[0] && top->btrfs[0] && !taken->former && !taken_btrfs_lasts(taken));
+	       (top->btrfs[0] && !taken->former && !taken_btrfs_lasts(taken));
 }
 
 /* Read the mark, after it has learnt what is mounted. Returns how many mounts the directory has. */

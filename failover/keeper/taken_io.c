@@ -47,7 +47,7 @@ int taken_parse(struct taken *taken)
 	taken->incarnation = used ? strtoull(device + used, NULL, 10) : 0;
 	taken->former = NULL;
 	/* S11: after btrfs replace the marked device is free, and proves nothing. */
-	if (btrfs_has_left(taken->btrfs, taken->number, taken->successor)) {
+	if (taken->number[0] && btrfs_has_left(taken->btrfs, taken->number, taken->successor)) {
 		taken->former = taken->number;
 		taken->number = taken->successor;
 		taken->sequence = device_sequence(taken->number);
@@ -82,8 +82,8 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 
 	if (mounted && mounted->is_fuse)
 		fuse = mounted_is_of(mounted, number) ? FUSE_OF_DEVICE : FUSE_ANONYMOUS;
-	btrfs_find(number, id);
-	if (id[0] && mounted && mounted_is_of(mounted, number))
+	btrfs_find(mounted && !number[0] ? mounted->btrfs : number, id);
+	if (id[0] && mounted && (!number[0] || mounted_is_of(mounted, number)))
 		snprintf(btrfs, sizeof btrfs, " %s %s %llu", id, mounted->number,
 			 (unsigned long long)btrfs_incarnation(id));
 	snprintf(mark, sizeof mark, "%s %llu %u %d%s\n%s\n%s", number,
@@ -142,6 +142,22 @@ static int is_other_disk(const struct taken *taken, const struct mounted *mounte
 	       !mounted_is_of(mounted, taken->number);
 }
 
+/* S12: the origin does not tell one btrfs from another. */
+static int is_other_btrfs(const struct taken *taken, const struct mounted *mounted)
+{
+	char id[BTRFS_ID_BYTES];
+
+	if (taken_btrfs_lasts(taken))
+		return strcmp(mounted->number, taken->shown) != 0;
+	/* Without a name it may be the package's, if that is mounted at all. */
+	if (!mounted->btrfs[0])
+		return taken->btrfs[0] && !btrfs_incarnation(taken->btrfs);
+	if (taken->number[0])
+		return !mounted_is_of(mounted, taken->number);
+	btrfs_find(mounted->btrfs, id);
+	return taken->btrfs[0] && strcmp(id, taken->btrfs) != 0;
+}
+
 int taken_is(const struct taken *taken, const struct mounted *mounted)
 {
 	const uint64_t sequence = taken->sequence ? device_sequence(taken->number) : 0;
@@ -150,8 +166,7 @@ int taken_is(const struct taken *taken, const struct mounted *mounted)
 		return !is_other_disk(taken, mounted);
 	if (sequence && sequence != taken->sequence)
 		return 0;
-	return mounted->origin == taken->origin &&
-	       (!mounted->btrfs[0] || !taken->number[0] || mounted_is_of(mounted, taken->number));
+	return mounted->origin == taken->origin && !is_other_btrfs(taken, mounted);
 }
 
 /* ---- its end ---- */
@@ -170,7 +185,10 @@ static int copies_end(const struct taken *taken, int signal, enum mounts_search 
 {
 	const struct mounts_only only = { .point = taken->point, .origin = taken->origin };
 
-	return taken->has_copies && only.origin && mounts_end("", &only, signal, search) > 0;
+	if (taken->btrfs[0] && !btrfs_incarnation(taken->btrfs))
+		return 0;
+	return taken->has_copies && only.origin &&
+	       mounts_end(taken_number_shown(taken), &only, signal, search) > 0;
 }
 
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */

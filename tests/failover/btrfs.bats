@@ -120,3 +120,30 @@ is_unmounted() { ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep /run
 	inside sh -ec "umount /run/$P; mount $new /run/$P"
 	await 'failing*something else is mounted*'
 }
+
+@test "S12: so does another btrfs, even without a name" {
+	disks_make
+	mkfs.btrfs -q "$new"
+	start "fs_name $old" "fs_directory /run/$P" 'fs_type btrfs'
+	await 'running*'
+	inside sh -ec "umount /run/$P; cp -a $new /dev/shm/other; mount /dev/shm/other /run/$P; rm /dev/shm/other"
+	await 'failing*something else is mounted*'
+}
+
+@test "S12: the same folder of another btrfs is not the package's bind mount, here or in another namespace" {
+	disks_make
+	mkfs.btrfs -q "$new"
+	inside sh -ec "cd /run; mkdir own backup $P; mount $old own; mount $new backup; mkdir own/data backup/data"
+	inside setsid -f unshare --mount sh -c "mount --bind /run/backup/data /run/$P && cd /run/$P && exec sleep 1079" &>/dev/null
+	eventually pid_of 'sleep 1079'
+	start 'fs_name /run/own/data' "fs_directory /run/$P" 'fs_mount_opt "-o bind"'
+	await 'running*'
+	inside setsid -f unshare --mount sh -c "cd /run/$P && exec sleep 1078" &>/dev/null
+	eventually pid_of 'sleep 1078'
+	inside sh -ec "umount /run/$P; mount --bind /run/backup/data /run/$P"
+	await 'failing*something else is mounted*'
+	halt '*'
+	is_gone 'sleep 1078'
+	pid_of 'sleep 1079'
+	inside mountpoint "/run/$P"
+}
