@@ -97,7 +97,7 @@ int storage_evict(const struct keeper *keeper, struct err *err);
 int storage_caches_take(const struct keeper *keeper, const struct resource *resource,
 			const char *name, const char *node, struct err *err);
 
-/* When its mounts and its fsck have ended: leave no dirty page of those that are not guarded. */
+/* When its mounts and its fsck have ended: write the dirty pages of those that are not guarded. A failure is only logged. */
 void storage_caches_end(const struct keeper *keeper, const struct resource *resource);
 
 /* ---- thaw_io.c ---- */

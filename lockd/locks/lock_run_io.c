@@ -69,8 +69,8 @@ struct lock_run {
 	int is_stopped;	  /* a package's keeper has said so */
 	int is_awaited;	  /* that word, as the last look began */
 	int is_stale;	  /* another node may have written to its devices */
-	int is_unwritten; /* a flush of a device has failed */
 	int is_in_doubt;  /* whether it is stale; its devices wait */
+	int is_unwritten; /* a flush of a device has failed */
 	mono_t tell_at, give_up_at;
 	mono_t free_at;	  /* the next `lockd --free` begins no earlier */
 	int64_t pause_ms; /* between the last two */
