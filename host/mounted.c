@@ -92,14 +92,7 @@ static int is_hidden(uint64_t id, const char *point)
 	return found.stx_mask & STATX_MNT_ID && found.stx_mnt_id != id;
 }
 
-/* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS" */
-struct row {
-	char *line, *words[5], *options, *rest;
-	size_t room;
-};
-
-/* Returns its point; NULL at the end. */
-static const char *row_next(FILE *file, struct row *row)
+const char *mounted_row_next(FILE *file, struct mounted_row *row)
 {
 	while (file && getline(&row->line, &row->room, file) > 0) {
 		row->options = row->line;
@@ -114,7 +107,7 @@ static const char *row_next(FILE *file, struct row *row)
 	return NULL;
 }
 
-static void row_read(struct row *row, struct mounted *it)
+static void row_read(struct mounted_row *row, struct mounted *it)
 {
 	char *last = strrchr(row->rest, ' ');
 
@@ -141,10 +134,10 @@ static FILE *table_await(void)
 static size_t table_read(const char *point, int wants_below, struct mounted stack[MOUNTED_MAX])
 {
 	FILE *file = table_await();
-	struct row row = { 0 };
+	struct mounted_row row = { 0 };
 	size_t count = 0;
 
-	for (const char *at; (at = row_next(file, &row));) {
+	for (const char *at; (at = mounted_row_next(file, &row));) {
 		if (wants_below ? !path_is_below(at, point) ||
 					  is_hidden(strtoull(row.words[0], NULL, 10), at)
 				: strcmp(at, point) != 0)
@@ -160,11 +153,11 @@ static size_t table_read(const char *point, int wants_below, struct mounted stac
 int mounted_find(const char *number, char *point, size_t size)
 {
 	FILE *file = fopen("/proc/self/mountinfo", "re");
-	struct row row = { 0 };
+	struct mounted_row row = { 0 };
 	struct mounted it;
 	int is_found = 0;
 
-	for (const char *at; !is_found && (at = row_next(file, &row));) {
+	for (const char *at; !is_found && (at = mounted_row_next(file, &row));) {
 		row_read(&row, &it);
 		is_found = mounted_is_of(&it, number);
 		snprintf(point, size, "%s", at);
@@ -179,14 +172,14 @@ int mounted_has_namesake(const char *point)
 {
 	FILE *file = table_await();
 	char own[1024] = "", other[1024];
-	struct row row = { 0 };
+	struct mounted_row row = { 0 };
 	int is_found = 0;
 
-	for (const char *at; (at = row_next(file, &row));)
+	for (const char *at; (at = mounted_row_next(file, &row));)
 		if (strcmp(at, point) == 0 && sscanf(row.rest, " - %*s %1023s", own) != 1)
 			own[0] = '\0';
 	rewind(file);
-	while (own[0] == '/' && !is_found && row_next(file, &row))
+	while (own[0] == '/' && !is_found && mounted_row_next(file, &row))
 		is_found = sscanf(row.rest, " - %*s %1023s", other) == 1 && strstr(other, own) &&
 			   strcmp(other, own) != 0;
 	free(row.line);

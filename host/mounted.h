@@ -2,14 +2,14 @@
  *
  * mounted.h - what is mounted on a folder, as proc_pid_mountinfo(5) tells it.
  *
- * Callers: the keeper, for a file system; mounts.c.
+ * Callers: the keeper, for a file system; mounts.c and mounts_tied.c.
  *
  * The calls that ask about a folder wait until the table can be opened. Their caller needs a deadline.
  */
 #ifndef HOLDFAST_MOUNTED_H
 #define HOLDFAST_MOUNTED_H
 
-#include <stddef.h>
+#include <stdio.h>
 
 #include "host/device.h"
 
@@ -50,6 +50,16 @@ int mounted_below(const char *point);
 
 /* Is it a file system on this block device, or with this number? */
 int mounted_is_of(const struct mounted *mounted, const char *number);
+
+/* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS". It begins as zeros; the caller frees `line`. */
+struct mounted_row {
+	char *line, *words[5];
+	char *options, *rest; /* the line from the first OPTIONS on, and from " - " on */
+	size_t room;
+};
+
+/* Read the next row of a mount table, which may be NULL. Returns its point, decoded; NULL at the end. */
+const char *mounted_row_next(FILE *file, struct mounted_row *row);
 
 /* Decode "\040" and the like in a field of the mount table. */
 void mounted_path_decode(char *text);

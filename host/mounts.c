@@ -113,60 +113,62 @@ static int is_meant(const struct mounts *mounts, char *const words[5], const cha
 			 mounted_origin(words[2], words[3], rest) == only->origin);
 }
 
-/* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS": proc_pid_mountinfo(5) */
-static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char *line)
+void mounts_append(struct mounts *mounts, const struct mount *mount)
 {
-	const char *rest = strstr(line, " - "), *shared = strstr(line, " shared:");
-	const struct mount *parent = NULL;
-	char *words[5] = { NULL };
-	struct mount *mount;
-	long id;
-
-	for (size_t i = 0; i < 5; i++)
-		words[i] = strsep(&line, " ");
-	if (!words[4] || !rest || mounts->count == MOUNTS_MAX)
+	if (mounts->count == MOUNTS_MAX || mount_find(mounts, mount->id))
 		return;
-	mounted_path_decode(words[4]);
-	if (!is_meant(mounts, words, rest)) {
-		parent = mount_find(mounts, strtol(words[1], NULL, 10));
-		if (!parent || parent->pid != pid)
-			return;
-	}
-	id = strtol(words[0], NULL, 10);
-	if (mount_find(mounts, id))
-		return;
-	mount = &mounts->all[mounts->count++];
-	mount->id = id;
-	mount->pid = pid;
-	mount->parent = parent;
-	mount->is_shared = shared && shared < rest;
-	snprintf(mount->space, sizeof mount->space, "%s", space);
-	mount->point = strdup(words[4]);
-	if (!mount->point)
+	mounts->all[mounts->count] = *mount;
+	if (!(mounts->all[mounts->count++].point = strdup(mount->point)))
 		abort();
 }
 
-/* Returns how many mounts the process sees, of any device. */
-static size_t space_read(struct mounts *mounts, pid_t pid, const char *space)
+static void mount_add(struct mounts *mounts, const struct space *space,
+		      const struct mounted_row *row)
 {
-	char path[64], *line = NULL;
-	size_t room = 0, count = 0;
-	FILE *file;
+	const char *shared = strstr(row->options, " shared:");
+	const struct mount *parent = NULL;
+
+	if (mounts->count == MOUNTS_MAX)
+		return;
+	if (!is_meant(mounts, row->words, row->rest)) {
+		parent = mount_find(mounts, strtol(row->words[1], NULL, 10));
+		if (!parent || parent->space.pid != space->pid)
+			return;
+	}
+	mounts_append(mounts, &(struct mount){ .id = strtol(row->words[0], NULL, 10),
+					       .space = *space,
+					       .point = row->words[4],
+					       .parent = parent,
+					       .is_shared = shared && shared < row->rest });
+}
+
+FILE *mounts_table_open(pid_t pid)
+{
+	char path[64];
 
 	snprintf(path, sizeof path, "/proc/%d/mountinfo", (int)pid);
-	file = fopen(path, "re");
+	return fopen(path, "re");
+}
+
+/* Returns how many mounts its process sees, of any device. */
+static size_t space_read(struct mounts *mounts, const struct space *space)
+{
+	FILE *file = mounts_table_open(space->pid);
+	struct mounted_row row = { 0 };
+	size_t count = 0;
+
 	/* Other errors say that the process has ended, or is not ours to see. */
 	mounts->unread += !file && (errno == EMFILE || errno == ENFILE || errno == ENOMEM);
 	/* A mount that was moved can be listed before its parent. */
 	for (int i = 0; file && i < READS_MAX; i++) {
 		const size_t known = mounts->count;
 
-		for (count = 0; getline(&line, &room, file) > 0; count++)
-			mount_add(mounts, pid, space, line);
+		for (count = 0; mounted_row_next(file, &row); count++)
+			mount_add(mounts, space, &row);
 		if (mounts->count == known || fseek(file, 0, SEEK_SET))
 			break;
 	}
-	free(line);
+	free(row.line);
 	if (file)
 		fclose(file);
 	return count;
@@ -175,16 +177,16 @@ static size_t space_read(struct mounts *mounts, pid_t pid, const char *space)
 static void space_look(pid_t pid, void *context)
 {
 	struct mounts *mounts = context;
-	char space[TEXT_BYTES];
+	struct space space = { .pid = pid };
 
-	if (space_of(pid, space))
+	if (space_of(pid, space.name))
 		return;
 	for (size_t i = 0; i < mounts->spaces_count; i++)
-		if (strcmp(mounts->spaces[i], space) == 0)
+		if (strcmp(mounts->spaces[i].name, space.name) == 0)
 			return;
 	/* A kernel thread, or a process in a chroot, may see no mount: then the next process is asked. */
-	if (space_read(mounts, pid, space) > 0 && mounts->spaces_count < SPACES_MAX)
-		snprintf(mounts->spaces[mounts->spaces_count++], TEXT_BYTES, "%s", space);
+	if (space_read(mounts, &space) > 0 && mounts->spaces_count < SPACES_MAX)
+		mounts->spaces[mounts->spaces_count++] = space;
 }
 
 /* A process in a chroot sees only a part of its namespace. */
@@ -210,9 +212,11 @@ static int is_still_there(const struct mounts *mounts, const struct mount *mount
 	static struct mounts now;
 	int found;
 
+	if (mount->tied_below)
+		return mounts_tied_is_there(mount, pid);
 	now.number = mounts->number;
 	now.only = mounts->only;
-	space_read(&now, pid, mount->space);
+	space_read(&now, &(struct space){ .pid = pid });
 	found = mount_find(&now, mount->id) != NULL;
 	mounts_free(&now);
 	return found;
@@ -241,8 +245,8 @@ int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo)
 
 	if (mounts->detached)
 		return is_on(mounts, fdinfo);
-	return mount &&
-	       (is_still_there(mounts, mount, mount->pid) || is_still_there(mounts, mount, pid));
+	return mount && (is_still_there(mounts, mount, mount->space.pid) ||
+			 is_still_there(mounts, mount, pid));
 }
 
 /* ---- unmounting ---- */
@@ -297,11 +301,17 @@ static int mount_open(const struct mount *mount, int self)
 	return -1;
 }
 
+/* Does its file system end with this search? */
+static int is_of_device(const struct mounts *mounts, const struct mount *mount)
+{
+	return !mount->parent && !mount->tied_below && !mounts->only;
+}
+
 /* After "mount --rbind /dev POINT/dev", the machine's /dev/pts would go with POINT/dev/pts, and a barrier would cover /dev.
  * The mount of `only` may be such a bind itself. */
 static int has_foreign_peers(const struct mounts *mounts, const struct mount *mount)
 {
-	return (mount->parent || mounts->only) && mount->is_shared;
+	return !is_of_device(mounts, mount) && mount->is_shared;
 }
 
 /* Stop propagation from a mount. One that is covered is reached through its parent. 0, or -1. */
@@ -326,7 +336,7 @@ static int space_enter(const struct mount *mount)
 	char path[64];
 	int fd, self = open("/proc/self", O_PATH | O_CLOEXEC);
 
-	snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)mount->pid);
+	snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)mount->space.pid);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (self < 0 || fd < 0 || setns(fd, CLONE_NEWNS))
 		_exit(ESRCH);
@@ -345,9 +355,9 @@ static int unmount_here(const struct mounts *mounts, const struct mount *mount, 
 	if (fd < 0)
 		return ESTALE;
 	/* Unmounted while frozen it would keep its device, and nobody would have a path to thaw it by. */
-	if (!parent && !mounts->only && mounted_thaw(fd))
+	if (is_of_device(mounts, mount) && mounted_thaw(fd))
 		daemon_log(DAEMON_WARN, "%s: " MOUNTED_THAWED, mount->point);
-	if (!parent && !mounts->only)
+	if (is_of_device(mounts, mount))
 		btrfs_upkeep_cancel(fd, mount->point);
 	/* The descriptor would keep it busy. */
 	close(fd);
@@ -415,7 +425,7 @@ static int barrier_hold(const struct mounts *mounts, const struct mount *mount, 
 static int has_mount_below(const struct mounts *mounts, const struct mount *mount)
 {
 	for (size_t i = 0; i < mounts->count; i++)
-		if (mounts->all[i].parent == mount && mounts->all[i].has_stayed)
+		if (mounts->all[i].parent == mount && mounts->all[i].error)
 			return 1;
 	return 0;
 }
@@ -461,7 +471,7 @@ static int may_be_locked(const struct mount *mount)
 	char path[64];
 	int space, owner, differs;
 
-	snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)mount->pid);
+	snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)mount->space.pid);
 	space = open(path, O_RDONLY | O_CLOEXEC);
 	if (space < 0)
 		return 0;
@@ -489,7 +499,7 @@ static void space_end(pid_t pid, void *context)
 	char space[TEXT_BYTES];
 
 	if (pid != 1 && pid != getpid() && space_of(pid, space) == 0 &&
-	    strcmp(space, mount->space) == 0) {
+	    strcmp(space, mount->space.name) == 0) {
 		daemon_log(DAEMON_WARN, "process %d has %s locked in its namespace: killed",
 			   (int)pid, mount->point);
 		kill(pid, SIGKILL);
@@ -499,43 +509,72 @@ static void space_end(pid_t pid, void *context)
 /* ---- all of it ---- */
 
 /* Barriers that were in vain are followed by a pause of their length. So slow searches do not multiply the time of a stop. */
+static mono_t pause_end;
+
+struct round {
+	int signal, may_bar;
+	enum mounts_search search;
+};
+
+/* A tied one goes with the other once both are idle, locked or not. So its sandbox has more time. */
+static int needs_space_end(const struct mounts *mounts, const struct mount *mount,
+			   const struct round *round)
+{
+	return mount->error == EINVAL && round->signal == SIGKILL &&
+	       (!mount->tied_below || round->search == MOUNTS_HIDDEN) && may_be_locked(mount) &&
+	       is_still_there(mounts, mount, mount->space.pid) &&
+	       !(spares && spares(mount->space.pid));
+}
+
+/* Try each from this index on, once. Returns whether one has stayed. */
+static int unmount_each(struct mounts *mounts, size_t from, const struct round *round)
+{
+	const mono_t until = mono_add_ms(clock_now(), ROUND_MS);
+	int has_stayed = 0;
+
+	/* The last is on top of the others. */
+	for (size_t i = mounts->count; i-- > from;) {
+		struct mount *mount = &mounts->all[i];
+		const mono_t begin = clock_now();
+
+		mount->error = mono_reached(begin, until) ? ETIMEDOUT : unmount(mounts, mount);
+		if (mount->error == EBUSY && round->may_bar && !has_mount_below(mounts, mount)) {
+			mount->error = unmount_barred(mounts, mount, round->search,
+						      pause_end.ns != 0);
+			if (mount->error)
+				pause_end = mono_add_ms(clock_now(),
+							mono_left_ms(begin, clock_now()));
+		}
+		if (mount->error == 0)
+			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
+		else if (needs_space_end(mounts, mount, round))
+			mounts_processes_each(space_end, mount);
+		has_stayed |= mount->error != 0;
+	}
+	return has_stayed;
+}
+
 size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
 		  enum mounts_search search)
 {
 	static struct mounts mounts;
-	static mono_t pause_end;
-	const int may_bar = search >= MOUNTS_COMING && mono_reached(clock_now(), pause_end);
-	int is_busy = 0;
+	const struct round round = {
+		.signal = signal,
+		.may_bar = search >= MOUNTS_COMING && mono_reached(clock_now(), pause_end),
+		.search = search,
+	};
 	size_t found;
-	mono_t until;
 
 	mounts = (struct mounts){ .number = number, .only = only };
 	mounts_processes_each(whole_space_look, &mounts);
 	mounts_processes_each(space_look, &mounts);
-	until = mono_add_ms(clock_now(), ROUND_MS);
-	/* The last is on top of the others. */
-	for (size_t i = mounts.count; i-- > 0;) {
-		struct mount *mount = &mounts.all[i];
-		const mono_t begin = clock_now();
-		int error = mono_reached(begin, until) ? ETIMEDOUT : unmount(&mounts, mount);
+	if (unmount_each(&mounts, 0, &round) && signal) {
+		const size_t first_tied = mounts.count;
 
-		if (error == EBUSY && may_bar && !has_mount_below(&mounts, mount)) {
-			error = unmount_barred(&mounts, mount, search, pause_end.ns != 0);
-			if (error)
-				pause_end = mono_add_ms(clock_now(),
-							mono_left_ms(begin, clock_now()));
-		}
-		if (error == 0)
-			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
-		else if (error == EINVAL && signal == SIGKILL && may_be_locked(mount) &&
-			 is_still_there(&mounts, mount, mount->pid) &&
-			 !(spares && spares(mount->pid)))
-			mounts_processes_each(space_end, mount);
-		mount->has_stayed = error != 0;
-		is_busy |= mount->has_stayed;
-	}
-	if (is_busy && signal)
+		mounts_tied_add(&mounts);
+		unmount_each(&mounts, first_tied, &round);
 		mounts_users_end(&mounts, signal, search);
+	}
 	found = mounts.count + mounts.unread + !mounts.spaces_count;
 	mounts_free(&mounts);
 	return found;

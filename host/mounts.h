@@ -8,6 +8,7 @@
  * of all namespaces are looked at.
  *
  * What is mounted on or below a mount of the device is unmounted first, and its users are ended too.
+ * So are those of a mount that keeps it busy by propagation: mounts_tied.c.
  *
  * Killing cannot win against a loop that starts the next user at once. A barrier does:
  *	1. A child covers the mount with a file system that never answers. New users sleep in that.

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * mounts_parts.h - what mounts.c and mounts_users.c share.
+ * mounts_parts.h - what mounts.c, mounts_tied.c and mounts_users.c share.
  */
 #ifndef HOLDFAST_MOUNTS_PARTS_H
 #define HOLDFAST_MOUNTS_PARTS_H
+
+#include <stdio.h>
 
 #include "host/mounts.h"
 
@@ -12,15 +14,19 @@ enum { MOUNTS_MAX = 1024, SPACES_MAX = 1024, TEXT_BYTES = 64 };
 /* How long the searches behind a barrier are waited for. */
 enum { BARRIER_SEARCH_MS = 4000 };
 
+struct space {
+	pid_t pid;	       /* of one in this namespace */
+	char name[TEXT_BYTES]; /* "mnt:[4026531841]" */
+};
+
 struct mount {
-	long id;		/* of this mount, in all namespaces */
-	pid_t pid;		/* of one in its namespace */
-	char space[TEXT_BYTES]; /* "mnt:[4026531841]" */
+	long id; /* of this mount, in all namespaces */
+	struct space space;
 	char *point;
-	const struct mount
-		*parent; /* NULL for a mount of the device; else this one lies below it */
+	const struct mount *parent; /* not NULL: it is here only because it lies below that */
+	long tied_below; /* not 0: only because it is tied to another; the id of its parent */
 	int is_shared;	 /* unmounts below it propagate */
-	int has_stayed;	 /* its unmount has failed in this round */
+	int error;	 /* of its unmount in this round */
 };
 
 struct mounts {
@@ -32,13 +38,19 @@ struct mounts {
 	unsigned unread;   /* mount tables */
 	struct mount all[MOUNTS_MAX];
 	size_t count;
-	char spaces[SPACES_MAX][TEXT_BYTES]; /* that were looked at */
+	struct space spaces[SPACES_MAX]; /* that were looked at */
 	size_t spaces_count;
 };
 
 /* ---- mounts.c ---- */
 
 void mounts_processes_each(void (*found)(pid_t pid, void *context), void *context);
+
+/* The mount table as this process sees it. NULL, with errno. */
+FILE *mounts_table_open(pid_t pid);
+
+/* Add a copy of it and of its point, unless it is known or there is no room. */
+void mounts_append(struct mounts *mounts, const struct mount *mount);
 
 /* A number from a file of /proc; -1: not known. */
 long mounts_number_read(int folder, const char *path, const char *name);
@@ -51,6 +63,14 @@ int mounts_child_ends(pid_t child, int ms);
 
 /* Wait for a child for so long; then it is killed. Returns its exit status, -1: none. */
 int mounts_child_wait(pid_t child, int ms);
+
+/* ---- mounts_tied.c ---- */
+
+/* Append the mounts that the kernel would unmount with the busy ones. It takes about 2 s at most. */
+void mounts_tied_add(struct mounts *mounts);
+
+/* Does this process still see that one? */
+int mounts_tied_is_there(const struct mount *mount, pid_t pid);
 
 /* ---- mounts_users.c ---- */
 

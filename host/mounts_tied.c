@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * mounts_tied.c - finds the mounts that keep another one busy by propagation. Caller: mounts.c.
+ *
+ * An unmount propagates to the peers and slaves of the parent: mount_namespaces(7). Below each it takes the mount on the same folder,
+ * whatever that is, unless it has mounts inside. So that one is tied to ours: while it is in use, the unmount fails.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "host/clock.h"
+#include "host/mounted.h"
+#include "host/mounts_parts.h"
+
+enum { SEARCH_MS = 1000 }; /* a user can make very many mounts */
+
+struct entry {
+	long id, parent;
+	long group, master; /* peer groups; 0: none */
+	char *root, *point;
+	const struct space *space;
+	struct entry *next; /* in the queue of those that the unmount reaches */
+	long reached_by;    /* the id of the mount that it was last queued for */
+};
+
+/* The mount tables of all namespaces. */
+struct tables {
+	struct entry *all;
+	size_t count, room;
+	mono_t until;
+};
+
+static long field_read(const struct mounted_row *row, const char *name)
+{
+	const char *at = strstr(row->options, name);
+
+	return at && at < row->rest ? strtol(at + strlen(name), NULL, 10) : 0;
+}
+
+static void table_add(struct tables *tables, const struct space *space)
+{
+	FILE *file = mounts_table_open(space->pid);
+	struct mounted_row row = { 0 };
+
+	while (mono_before(clock_now(), tables->until) && mounted_row_next(file, &row)) {
+		char *root = strdup(row.words[3]), *point = strdup(row.words[4]);
+
+		if (tables->count == tables->room) {
+			tables->room = 2 * tables->room + 64;
+			tables->all = reallocarray(tables->all, tables->room, sizeof *tables->all);
+		}
+		if (!tables->all || !root || !point)
+			abort();
+		mounted_path_decode(root);
+		tables->all[tables->count++] = (struct entry){
+			.id = strtol(row.words[0], NULL, 10),
+			.parent = strtol(row.words[1], NULL, 10),
+			.group = field_read(&row, " shared:"),
+			.master = field_read(&row, " master:"),
+			.root = root,
+			.point = point,
+			.space = space,
+			.reached_by = -1,
+		};
+	}
+	free(row.line);
+	if (file)
+		fclose(file);
+}
+
+static struct entry *entry_find(const struct tables *tables, long id)
+{
+	for (size_t i = 0; i < tables->count; i++)
+		if (tables->all[i].id == id)
+			return &tables->all[i];
+	return NULL;
+}
+
+static const char *unless_root(const char *path)
+{
+	return strcmp(path, "/") == 0 ? "" : path;
+}
+
+/* Its mount point, as a path in the file system of its parent. Returns 0 if a rename has come between. */
+static int folder_find(const struct entry *parent, const struct entry *child,
+		       char folder[2 * PATH_MAX])
+{
+	const char *point = unless_root(child->point);
+	const size_t length = strlen(unless_root(parent->point));
+
+	if (strncmp(point, parent->point, length) != 0)
+		return 0;
+	snprintf(folder, 2 * (size_t)PATH_MAX, "%s%s", unless_root(parent->root), point + length);
+	return 1;
+}
+
+/* A mere cover does not count: the kernel takes a mount from under it. */
+static int has_mount_inside(const struct tables *tables, const struct entry *it)
+{
+	for (size_t i = 0; i < tables->count; i++)
+		if (tables->all[i].parent == it->id && strcmp(tables->all[i].point, it->point) != 0)
+			return 1;
+	return 0;
+}
+
+static void child_tie(struct mounts *mounts, const struct tables *tables,
+		      const struct entry *parent, const char *folder)
+{
+	char found[2 * PATH_MAX];
+
+	for (size_t i = 0; i < tables->count; i++) {
+		const struct entry *it = &tables->all[i];
+
+		if (it->parent == parent->id && folder_find(parent, it, found) &&
+		    strcmp(found, folder) == 0 && !has_mount_inside(tables, it))
+			mounts_append(mounts, &(struct mount){ .id = it->id,
+							       .space = *it->space,
+							       .point = it->point,
+							       .is_shared = it->group != 0,
+							       .tied_below = parent->id });
+	}
+}
+
+static void propagation_follow(struct mounts *mounts, const struct tables *tables, long id)
+{
+	const struct entry *busy = entry_find(tables, id);
+	struct entry *first = busy ? entry_find(tables, busy->parent) : NULL, *last = first;
+	char folder[2 * PATH_MAX];
+
+	if (!first || !folder_find(first, busy, folder))
+		return;
+	first->reached_by = id;
+	first->next = NULL;
+	for (; first && mono_before(clock_now(), tables->until); first = first->next) {
+		child_tie(mounts, tables, first, folder);
+		for (size_t i = 0; first->group && i < tables->count; i++) {
+			struct entry *it = &tables->all[i];
+
+			if (it->reached_by == id ||
+			    (it->group != first->group && it->master != first->group))
+				continue;
+			it->reached_by = id;
+			it->next = NULL;
+			last->next = it;
+			last = it;
+		}
+	}
+}
+
+void mounts_tied_add(struct mounts *mounts)
+{
+	struct tables tables = { .until = mono_add_ms(clock_now(), SEARCH_MS) };
+	const size_t count = mounts->count;
+
+	for (size_t i = 0; i < mounts->spaces_count; i++)
+		table_add(&tables, &mounts->spaces[i]);
+	tables.until = mono_add_ms(clock_now(), SEARCH_MS);
+	for (size_t i = 0; i < count; i++)
+		if (mounts->all[i].error == EBUSY)
+			propagation_follow(mounts, &tables, mounts->all[i].id);
+	for (size_t i = 0; i < tables.count; i++) {
+		free(tables.all[i].root);
+		free(tables.all[i].point);
+	}
+	free(tables.all);
+}
+
+int mounts_tied_is_there(const struct mount *mount, pid_t pid)
+{
+	FILE *file = mounts_table_open(pid);
+	struct mounted_row row = { 0 };
+	int is_there = 0;
+
+	while (!is_there && mounted_row_next(file, &row))
+		is_there = strtol(row.words[0], NULL, 10) == mount->id &&
+			   strtol(row.words[1], NULL, 10) == mount->tied_below &&
+			   strcmp(row.words[4], mount->point) == 0;
+	free(row.line);
+	if (file)
+		fclose(file);
+	return is_there;
+}

@@ -1,0 +1,93 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# propagation.bats - jails and containers around a package's mount. A stop ends those users who would cost the node, and no others.
+
+bats_require_minimum_version 1.5.0
+load keeper
+
+setup_file() { box_up; }
+teardown_file() { box_down; }
+
+# The folder $R/srv is shared, as everything is under systemd.
+folders() {
+	R=/run/$P
+	inside mkdir -p "$R"/{source,srv,jail,inner}
+	there 'mount -t tmpfs -o mode=755 srv srv; mount --make-shared srv; mkdir srv/db srv/other'
+}
+
+there() { inside sh -ec "cd $R; $1"; }
+
+# user NUMBER SCRIPT [WRAPPER...]: he stays where the script has led him
+user() {
+	inside setsid -f "${@:3}" sh -ec "cd $R; $2; exec sleep $1" &>/dev/null
+	eventually pid_of "sleep $1"
+}
+
+bind_start() {
+	start "fs_name $R/${1:-source}" "fs_directory $R/${2:-srv/db}" 'fs_mount_opt "-o bind"'
+	await 'running*'
+}
+
+@test "a user of the copy in a jail is ended; those of the source, and of another bind of it, stay" {
+	folders
+	there 'mount --bind srv jail; mount --bind source srv/other'
+	bind_start
+	user 1011 'cd jail/db'
+	user 1012 'cd source'
+	user 1013 'cd jail/other'
+	halt
+	is_gone 'sleep 1011'
+	pid_of 'sleep 1012'
+	pid_of 'sleep 1013'
+}
+
+@test "so is one in a container that has a part of the folder, as the slave of a slave" {
+	folders
+	there 'mount --bind srv jail; mount --make-slave jail; mount --make-shared jail'
+	bind_start source srv/db/deep
+	user 1021 'mount --rbind jail/db inner; cd inner/deep' unshare --mount --propagation slave
+	halt
+	is_gone 'sleep 1021'
+}
+
+@test "and a loop that starts the next user in the jail" {
+	folders
+	there 'mount --bind srv jail; touch source/here'
+	bind_start
+	inside setsid -f timeout 60 sh -c "until [ -e $R/over ]; do (cd $R/jail/db && [ -e here ] && exec sleep 1031); done" &>/dev/null
+	eventually pid_of 'sleep 1031'
+	halt
+	there 'touch over'
+}
+
+@test "what a container has put in the place of a disk does not keep that mounted; with a mount inside it stays" {
+	local device held swap='umount srv/db; mount -t tmpfs his srv/db; cd srv/db'
+	folders
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "/proc/self/fd/$held"
+	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
+	await 'running*'
+	user 1041 "$swap" unshare --mount --propagation slave
+	user 1042 "$swap; mkdir in; mount -t tmpfs in in" unshare --mount --propagation slave
+	halt
+	is_gone 'sleep 1041'
+	pid_of 'sleep 1042'
+}
+
+@test "a source that is mounted on the same folder stays, with its user" {
+	local kind number=1050
+	for kind in shared slave private; do
+		P=$kind number=$((number + 1))
+		folders
+		there "mount -t tmpfs -o mode=755 data srv/db; mount --bind srv jail; mount --make-$kind jail; mount --make-shared jail"
+		bind_start srv/db jail/db
+		user "$number" 'cd srv/db'
+		user 1050 'cd jail/db'
+		halt
+		pid_of "sleep $number"
+		there 'mountpoint srv/db'
+	done
+}
