@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <linux/fs.h>
 #include <stdio.h>
@@ -70,16 +71,49 @@ static int options_allow_writes(char *options)
 	return 1;
 }
 
+static int type_is_anonymous(const char *rest)
+{
+	return fnmatch(" - @(overlay|tmpfs|ramfs|hugetlbfs|fuse)[ .]*", rest, FNM_EXTMATCH) == 0;
+}
+
+/* The folders of an overlay, in the kernel's order. */
+static uint32_t layers_sum(const char *rest)
+{
+	char *options = strdup(strrchr(rest, ' '));
+	uint32_t sum = 0;
+
+	if (!options)
+		abort();
+	for (char *next = options, *option; (option = strsep(&next, ",\n"));) {
+		if (fnmatch("@(lower|upper|data)dir*", strsep(&option, "="), FNM_EXTMATCH) != 0)
+			continue;
+		for (const char *name; (name = strsep(&option, ":/"));)
+			if (*name)
+				sum = 31 * sum + crc32c(name, strlen(name));
+	}
+	free(options);
+	return sum;
+}
+
 /* A number with major 0 is made up for each mount, and is reused. Then the source tells more. That of a btrfs is any of
- * its devices, by any name. */
-uint32_t mounted_origin(const char *number, const char *root, const char *rest)
+ * its devices, by any name. That of an overlay or of FUSE may be any word, so the upper half has the layers, or the type. */
+uint64_t mounted_origin(const char *number, const char *root, const char *rest)
 {
 	char type[32] = "", source[1024] = "", text[2 * PATH_MAX];
+	uint64_t upper = 0;
 
 	if (sscanf(rest, " - %31s %1023s", type, source) != 2 || strcmp(type, "btrfs") == 0)
 		source[0] = '\0';
+	if (type_is_anonymous(rest))
+		upper = strcmp(type, "overlay") == 0 ? layers_sum(rest)
+						     : crc32c(type, strlen(type));
 	snprintf(text, sizeof text, "%s %s", strncmp(number, "0:", 2) == 0 ? source : number, root);
-	return crc32c(text, strlen(text)) ?: 1;
+	return upper << 32 | (crc32c(text, strlen(text)) ?: 1);
+}
+
+int mounted_origin_is(uint64_t found, uint64_t noted)
+{
+	return found == noted || (uint32_t)found == noted;
 }
 
 /* Does the path lead elsewhere than to the mount with this id? */
@@ -113,6 +147,7 @@ static void row_read(struct mounted_row *row, struct mounted *it)
 
 	*it = (struct mounted){ .id = strtoull(row->words[0], NULL, 10),
 				.is_fuse = strncmp(row->rest, " - fuse", strlen(" - fuse")) == 0,
+				.is_anonymous = type_is_anonymous(row->rest),
 				.origin = mounted_origin(row->words[2], row->words[3], row->rest) };
 	snprintf(it->number, sizeof it->number, "%s", row->words[2]);
 	mounted_btrfs_device(row->rest, it->btrfs);

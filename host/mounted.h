@@ -17,9 +17,10 @@ struct mounted {
 	char number[DEVICE_NUMBER_BYTES]; /* of its file system */
 	uint64_t id;			  /* of the mount */
 	int is_writable, is_fuse;
+	int is_anonymous; /* its source is any word; each such mount makes a new file system */
 	/* A checksum of what is mounted, never 0. It is the same when that is mounted again. It does not tell the devices of a
 	 * btrfs apart. */
-	uint32_t origin;
+	uint64_t origin;
 	char btrfs
 		[DEVICE_NUMBER_BYTES]; /* the number of one of its devices; "": it is no btrfs, or that is unknown */
 };
@@ -68,7 +69,10 @@ void mounted_path_decode(char *text);
 int mounted_has_layer(const char *rest, const char *folder);
 
 /* The origin, from fields of the mount table. `rest`: " - TYPE SOURCE OPTIONS". */
-uint32_t mounted_origin(const char *number, const char *root, const char *rest);
+uint64_t mounted_origin(const char *number, const char *root, const char *rest);
+
+/* An earlier version has noted only the lower half. */
+int mounted_origin_is(uint64_t found, uint64_t noted);
 
 /* btrfs shows a number of its own instead of the device's. `rest`: " - TYPE SOURCE OPTIONS". Returns 0 for other types. */
 int mounted_btrfs_device(const char *rest, char number[DEVICE_NUMBER_BYTES]);

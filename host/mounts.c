@@ -110,7 +110,7 @@ static int is_meant(const struct mounts *mounts, char *const words[5], const cha
 	if (only && only->is_layer)
 		return strcmp(words[4], "/") != 0 && mounted_has_layer(rest, only->point);
 	return !only || (strcmp(words[4], only->point) == 0 &&
-			 mounted_origin(words[2], words[3], rest) == only->origin);
+			 mounted_origin_is(mounted_origin(words[2], words[3], rest), only->origin));
 }
 
 void mounts_append(struct mounts *mounts, const struct mount *mount)

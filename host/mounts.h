@@ -34,7 +34,7 @@ enum mounts_search {
 /* For a file system that has other mounts, which must stay. A container may have another of its folders on the same path. */
 struct mounts_only {
 	const char *point;
-	uint32_t origin; /* as in struct mounted */
+	uint64_t origin; /* as in struct mounted */
 	int is_layer;	 /* instead: the overlays that have a layer there, and are nobody's root */
 };
 

@@ -156,8 +156,18 @@ static void successor_note(const struct keeper *keeper, const struct resource *r
 /* Does the mount tell what the mark lacks? A btrfs has other numbers when the admin has mounted it again. */
 static int has_news(const struct taken *taken, const struct mounted *top)
 {
-	return !taken->origin || (top->is_fuse && !taken->fuse) ||
+	return !taken->origin || (top->is_fuse && !taken->fuse) || taken_is_remade(taken, top) ||
 	       (top->btrfs[0] && !taken->former && !taken_btrfs_lasts(taken));
+}
+
+/* S11: copies of the former mount may be left. Then no single number finds all, and none is noted. */
+static void news_note(const struct keeper *keeper, const struct resource *resource,
+		      const struct taken *taken, struct mounted top)
+{
+	struct err ignored;
+
+	top.is_anonymous &= !taken_is_remade(taken, &top);
+	taken_write(keeper, resource, taken->number, &top, taken->source, taken->point, &ignored);
 }
 
 /* Read the mark, after it has learnt what is mounted. Returns how many mounts the directory has. */
@@ -173,8 +183,7 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 	struct err ignored;
 
 	if (count && has_news(taken, top) && taken_is(taken, top))
-		taken_write(keeper, resource, taken->number, top, taken->source, taken->point,
-			    &ignored);
+		news_note(keeper, resource, taken, *top);
 	else if (count && !taken_is(taken, top) && is_renumbered(keeper, name, taken, top, number))
 		taken_write(keeper, resource, number, top, name, taken->point, &ignored);
 	else

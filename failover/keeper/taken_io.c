@@ -32,6 +32,8 @@ enum {
 
 /* ---- the mark ---- */
 
+#define NO_BTRFS "-"
+
 int taken_parse(struct taken *taken)
 {
 	char *rest = taken->text, *device;
@@ -40,9 +42,11 @@ int taken_parse(struct taken *taken)
 	device = strsep(&rest, "\n");
 	taken->number = strsep(&device, " ");
 	taken->sequence = device ? strtoull(device, &device, 10) : 0;
-	taken->origin = device ? (uint32_t)strtoul(device, &device, 10) : 0;
+	taken->origin = device ? strtoull(device, &device, 10) : 0;
 	taken->fuse = device ? strtoul(device, &device, 10) : NO_FUSE;
 	if (!device || sscanf(device, "%39s %23s %n", taken->btrfs, taken->shown, &used) != 2)
+		taken->btrfs[0] = taken->shown[0] = '\0';
+	if (strcmp(taken->btrfs, NO_BTRFS) == 0)
 		taken->btrfs[0] = '\0';
 	taken->incarnation = used ? strtoull(device + used, NULL, 10) : 0;
 	taken->former = NULL;
@@ -68,6 +72,16 @@ int taken_btrfs_lasts(const struct taken *taken)
 	return taken->incarnation && taken->incarnation == btrfs_incarnation(taken->btrfs);
 }
 
+static int has_anonymous_number(const struct taken *taken)
+{
+	return taken->shown[0] && !taken->btrfs[0];
+}
+
+int taken_is_remade(const struct taken *taken, const struct mounted *mounted)
+{
+	return has_anonymous_number(taken) && strcmp(mounted->number, taken->shown) != 0;
+}
+
 const char *taken_number_shown(const struct taken *taken)
 {
 	return taken_btrfs_lasts(taken) ? taken->shown : taken->number;
@@ -77,18 +91,20 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 		const struct mounted *mounted, const char *source, const char *point,
 		struct err *err)
 {
-	char mark[3 * PATH_MAX], id[BTRFS_ID_BYTES], btrfs[96] = "";
+	char mark[3 * PATH_MAX], id[BTRFS_ID_BYTES], shown[96] = "";
 	int fuse = NO_FUSE;
 
 	if (mounted && mounted->is_fuse)
 		fuse = mounted_is_of(mounted, number) ? FUSE_OF_DEVICE : FUSE_ANONYMOUS;
 	btrfs_find(mounted && !number[0] ? mounted->btrfs : number, id);
 	if (id[0] && mounted && (!number[0] || mounted_is_of(mounted, number)))
-		snprintf(btrfs, sizeof btrfs, " %s %s %llu", id, mounted->number,
+		snprintf(shown, sizeof shown, " %s %s %llu", id, mounted->number,
 			 (unsigned long long)btrfs_incarnation(id));
-	snprintf(mark, sizeof mark, "%s %llu %u %d%s\n%s\n%s", number,
+	else if (mounted && mounted->is_anonymous)
+		snprintf(shown, sizeof shown, " " NO_BTRFS " %s", mounted->number);
+	snprintf(mark, sizeof mark, "%s %llu %llu %d%s\n%s\n%s", number,
 		 number[0] ? (unsigned long long)device_sequence(number) : 0,
-		 mounted ? mounted->origin : 0, fuse, btrfs, source, point);
+		 mounted ? (unsigned long long)mounted->origin : 0, fuse, shown, source, point);
 	return storage_mark(keeper, resource, mark, err);
 }
 
@@ -166,7 +182,7 @@ int taken_is(const struct taken *taken, const struct mounted *mounted)
 		return !is_other_disk(taken, mounted);
 	if (sequence && sequence != taken->sequence)
 		return 0;
-	return mounted->origin == taken->origin && !is_other_btrfs(taken, mounted);
+	return mounted_origin_is(mounted->origin, taken->origin) && !is_other_btrfs(taken, mounted);
 }
 
 /* ---- its end ---- */
@@ -184,11 +200,11 @@ const struct mounted *taken_find(const struct taken *taken, const struct mounted
 static int copies_end(const struct taken *taken, int signal, enum mounts_search search)
 {
 	const struct mounts_only only = { .point = taken->point, .origin = taken->origin };
+	const char *number = has_anonymous_number(taken) ? taken->shown : taken_number_shown(taken);
 
 	if (taken->btrfs[0] && !btrfs_incarnation(taken->btrfs))
 		return 0;
-	return taken->has_copies && only.origin &&
-	       mounts_end(taken_number_shown(taken), &only, signal, search) > 0;
+	return taken->has_copies && only.origin && mounts_end(number, &only, signal, search) > 0;
 }
 
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */

@@ -21,10 +21,10 @@ struct taken {
 	char text[PATH_MAX];
 	const char *number; /* of the block device; "": the source is none */
 	uint64_t sequence;  /* of its disk; 0: unknown */
-	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
+	uint64_t origin;    /* of the mount; 0: it has not been seen yet */
 	enum taken_fuse fuse;
 	char btrfs[BTRFS_ID_BYTES];	 /* its UUID; "": it is none, or has not been seen yet */
-	char shown[DEVICE_NUMBER_BYTES]; /* its number in the mount table */
+	char shown[DEVICE_NUMBER_BYTES]; /* in the mount table, of a btrfs or an anonymous mount */
 	uint64_t incarnation;		 /* of the btrfs that had this number */
 	/* Not NULL: the mark has this device, but that btrfs is mounted without it. `number` and `sequence` are of one that it has. */
 	const char *former;
@@ -44,6 +44,9 @@ int taken_parse(struct taken *taken);
 
 /* Is it a btrfs that has been mounted ever since the mark was written? */
 int taken_btrfs_lasts(const struct taken *taken);
+
+/* Is this an anonymous mount that the admin has made again, under another number? */
+int taken_is_remade(const struct taken *taken, const struct mounted *mounted);
 
 /* What finds its mounts. The mount table tells the device of a btrfs only by a name, which lvrename may have taken away. */
 const char *taken_number_shown(const struct taken *taken);

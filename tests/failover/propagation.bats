@@ -91,3 +91,37 @@ bind_start() {
 		there 'mountpoint srv/db'
 	done
 }
+
+layers() { echo "lowerdir=$R/$1/lower,upperdir=$R/$1/upper,workdir=$R/$1/work"; }
+
+overlay_start() {
+	folders
+	inside mkdir -p "$R"/{ours,his}/{lower,upper,work}
+	start 'fs_name overlay' "fs_directory $R/srv/db" 'fs_type overlay' "fs_mount_opt \"-o $(layers ours)\""
+	await 'running*'
+}
+
+@test "S12: a container's own mount of the same name and path stays, and its copy of ours ends" {
+	overlay_start
+	user 1061 "umount srv/db; mount --bind his ours; mount -t overlay -o $(layers ours) overlay srv/db; cd srv/db" unshare --mount
+	user 1062 'cd srv/db' unshare --mount
+	halt
+	pid_of 'sleep 1061'
+	is_gone 'sleep 1062'
+}
+
+@test "S12: an overlay of other layers is not the package's" {
+	overlay_start
+	there "umount srv/db; mount -t overlay -o $(layers his) overlay srv/db"
+	await 'failing*'
+	logged 'something else is mounted there'
+}
+
+@test "S11: after the admin has mounted it again, the copies of both mounts end" {
+	overlay_start
+	user 1071 'cd srv/db' unshare --mount
+	there "umount srv/db; mount -t overlay -o $(layers ours/) overlay srv/db"
+	user 1072 'cd srv/db' unshare --mount
+	halt
+	is_gone 'sleep 107[12]'
+}
