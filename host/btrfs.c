@@ -31,9 +31,9 @@ static int member_find(const char *id, const char *number, struct member *found)
 	int is_found = 0;
 
 	snprintf(pattern, sizeof pattern, "/sys/fs/btrfs/%s/devices/*/dev", id);
-	glob(pattern, 0, NULL, &all);
+	files_find_await(pattern, &all);
 	for (size_t i = 0; i < all.gl_pathc && !is_found; i++) {
-		if (file_read(all.gl_pathv[i], found->number, sizeof found->number) <= 0)
+		if (file_read_await(all.gl_pathv[i], found->number, sizeof found->number) <= 0)
 			continue;
 		found->number[strcspn(found->number, "\n")] = '\0';
 		is_found = (!number || strcmp(found->number, number) == 0) &&
@@ -111,7 +111,9 @@ void btrfs_upkeep_cancel(int folder, const char *point)
 		daemon_log(DAEMON_WARN, "%s: its btrfs replace is cancelled; start it again later",
 			   point);
 		replace.cmd = BTRFS_IOCTL_DEV_REPLACE_CMD_CANCEL;
-		ioctl(fd, BTRFS_IOC_DEV_REPLACE, &replace);
+		if (ioctl(fd, BTRFS_IOC_DEV_REPLACE, &replace))
+			daemon_log(DAEMON_WARN, "%s: the kernel refuses to cancel it: %s", point,
+				   strerror(errno));
 	} else if (ioctl(fd, BTRFS_IOC_SCRUB_CANCEL, NULL) == 0) {
 		daemon_log(DAEMON_WARN, "%s: its btrfs scrub is cancelled; resume it later", point);
 	}

@@ -461,8 +461,13 @@ static int node_evict(const char *path, struct err *err)
 				?: block_size_set(fd, block);
 	if (fd >= 0)
 		close(fd);
-	if (!error || error == EBUSY || error == EINVAL)
+	if (!error || error == EBUSY)
 		return 0;
+	if (error == EINVAL)
+		return err_set(err, RC_UNSUPPORTED, "let nobody read it on a standby",
+			       "%s: with sectors of %d bytes this kernel keeps old pages that a "
+			       "reader has mapped or spliced",
+			       path, sector);
 	return err_set(err, RC_UNREACHABLE, "check the device", "%s: cannot empty its cache: %s",
 		       path, strerror(error));
 }

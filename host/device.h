@@ -102,7 +102,7 @@ int device_refresh(const char *path, struct err *err);
 
 /* device_refresh() leaves the pages that a reader has mapped, or spliced into a pipe. This takes those too.
  * Nobody may be writing, for such a write could be lost. They stay if the kernel has claimed the device, as kpartx does with the
- * whole disk, or if it allows only one block size: with sectors of a page, before Linux 6.15. */
+ * whole disk. RC_UNSUPPORTED is a warning: it is refreshed, but the kernel allows it only one block size, so they stay. */
 int device_evict(const char *path, struct err *err);
 
 /* Try to forget what was read of the superblocks of one device, or of all. It harms no user of them, and leaves pages that are mapped or spliced. */

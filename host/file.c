@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -178,6 +179,34 @@ ssize_t file_read(const char *path, char *text, size_t size)
 	text[length] = '\0';
 	errno = error;
 	return error ? -1 : (ssize_t)length;
+}
+
+static int is_lack(const char *path, int error)
+{
+	(void)path;
+	return error == EMFILE || error == ENFILE || error == ENOMEM;
+}
+
+enum { LACK_AGAIN_MS = 20 };
+
+ssize_t file_read_await(const char *path, char *text, size_t size)
+{
+	ssize_t got;
+
+	while ((got = file_read(path, text, size)) < 0 && is_lack(path, errno))
+		poll(NULL, 0, LACK_AGAIN_MS);
+	return got;
+}
+
+void files_find_await(const char *pattern, glob_t *found)
+{
+	for (;; poll(NULL, 0, LACK_AGAIN_MS)) {
+		const int rc = glob(pattern, 0, is_lack, memset(found, 0, sizeof *found));
+
+		if (rc == 0 || rc == GLOB_NOMATCH)
+			return;
+		globfree(found);
+	}
 }
 
 #define BORN " born "

@@ -15,6 +15,7 @@
 #ifndef HOLDFAST_FILE_H
 #define HOLDFAST_FILE_H
 
+#include <glob.h>
 #include <stddef.h>
 #include <sys/types.h>
 
@@ -30,6 +31,11 @@ int file_create(int folder, const char *name, const char *data, size_t size);
 
 /* Read at most size - 1 bytes and end them with a NUL. Returns their number. */
 ssize_t file_read(const char *path, char *text, size_t size);
+
+/* S1: what cannot be read for lack of memory or descriptors is not absent. These are file_read() and glob(3), but they wait until that
+ * lack is over. So the caller needs a deadline. `found` may be empty, and goes to globfree(3). */
+ssize_t file_read_await(const char *path, char *text, size_t size);
+void files_find_await(const char *pattern, glob_t *found);
 
 /* The mode of a folder in which a daemon makes files. Who may list a folder can keep the kernel's lock on it for ever, by
  * reading the list into a page that he serves by FUSE. */

@@ -53,8 +53,13 @@ static void devices_refresh(const struct cli *cli)
 	/* Somebody may have mounted one during the wait. */
 	int rc = lock_run_devices_check(cli->args[0], NULL, &err);
 
-	for (unsigned i = 0; i < lock_run_given.devices_count && rc == 0; i++)
+	for (unsigned i = 0; i < lock_run_given.devices_count && rc == 0; i++) {
 		rc = device_evict(lock_run_given.devices[i], &err);
+		if (rc == RC_UNSUPPORTED) {
+			cli_warn(cli, "%s; %s", err.text, err.next);
+			rc = 0;
+		}
+	}
 	if (rc) {
 		cli_fail(cli, &err);
 		_exit(LOCK_EXIT_FAILED);

@@ -6,13 +6,28 @@
  * Then a start could read old blocks, and an fsck that was killed could write after the package has moved.
  * lockd flushes the guarded disks. The others are listed in a mark, a node on each line.
  */
+#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "failover/keeper/storage.h"
 #include "host/btrfs.h"
+#include "host/clock.h"
 #include "host/device.h"
 #include "host/loop_device.h"
+#include "host/mounts.h"
+
+static int cache_evict(const char *path, struct err *err)
+{
+	struct err why;
+	const int rc = device_evict(path, &why);
+
+	if (rc == RC_UNSUPPORTED)
+		keeper_say("%s; %s", why.text, why.next);
+	else if (rc)
+		*err = why;
+	return rc == RC_UNSUPPORTED ? 0 : rc;
+}
 
 /* S11: somebody may have mounted a disk during the wait for the lock.
  * The mark keeps a start that is made again from doing it beside the package's own writers. */
@@ -27,7 +42,7 @@ int storage_evict(const struct keeper *keeper, struct err *err)
 	for (unsigned i = 0; i < count; i++)
 		if (access(paths[i], F_OK) == 0 &&
 		    (device_may_be_used(paths[i], err) ||
-		     device_loop_check(paths[i], LOOPS_ALL, err) || device_evict(paths[i], err)))
+		     device_loop_check(paths[i], LOOPS_ALL, err) || cache_evict(paths[i], err)))
 			return err->rc;
 	return storage_mark_as(keeper, NULL, "evicted", "yes", err);
 }
@@ -46,7 +61,7 @@ static int device_take(const char *name, const char *node, struct taking *taking
 		return err_set(err, rc, "unmount it, and take it out of /etc/fstab",
 			       "%s: is mounted or used elsewhere on this node", name);
 	if (rc || storage_owner_check(taking->keeper, node, err) ||
-	    device_loop_check(node, LOOPS_WRITABLE, err) || device_evict(node, err))
+	    device_loop_check(node, LOOPS_WRITABLE, err) || cache_evict(node, err))
 		return err->rc;
 	if (!storage_is_guarded(taking->keeper, node))
 		snprintf(taking->unguarded + used, sizeof taking->unguarded - used, "%s\n", node);
@@ -87,15 +102,49 @@ int storage_caches_take(const struct keeper *keeper, const struct resource *reso
 		       : 0;
 }
 
-void storage_caches_end(const struct keeper *keeper, const struct resource *resource)
+/* Returns whether nobody has it open any more. A stop that fails costs the node, so the readers of an offline disk go first. */
+static int readers_end(const char *node, const char *number)
+{
+	enum { TRIES = 10, AGAIN_MS = 100 };
+
+	for (int i = 0; device_may_be_open(number); i++) {
+		if (i == TRIES || device_write_off(node) != DEVICE_OFFLINE)
+			return 0;
+		mounts_openers_end(number, node, SIGKILL);
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	return 1;
+}
+
+/* S1: the cache of a dead device ends with its last close. Until then it may be written, if the device returns.
+ * lockd sees to the disks of a base. */
+static int cache_end(const struct keeper *keeper, const char *node, struct err *err)
+{
+	const char *guarded[CLUSTER_GUARDS_MAX];
+	char number[DEVICE_NUMBER_BYTES];
+	struct err why, ignored;
+
+	if (device_drain(node, &why) == 0)
+		return 0;
+	if (device_number(node, number, &ignored) == 0 &&
+	    !storage_lies_on(node, guarded, storage_devices_with_bases(keeper, guarded)) &&
+	    !readers_end(node, number))
+		return err_set(err, RC_BUSY, "end the process that has it open", "%.400s",
+			       why.text);
+	keeper_say("%s; it counts as dead", why.text);
+	return 0;
+}
+
+int storage_caches_end(const struct keeper *keeper, const struct resource *resource,
+		       struct err *err)
 {
 	char nodes[PATH_MAX], *rest = nodes;
-	struct err why;
 
 	if (!storage_marked_as(keeper, resource, "cached", nodes, sizeof nodes))
-		return;
+		return 0;
 	for (const char *node; (node = strsep(&rest, "\n")) && *node;)
-		if (device_drain(node, &why))
-			keeper_say("%s; it counts as dead", why.text);
+		if (cache_end(keeper, node, err))
+			return err->rc;
 	storage_unmark_as(keeper, resource, "cached");
+	return 0;
 }

@@ -438,6 +438,16 @@ int file_system_fuse_end(const struct keeper *keeper, const struct resource *res
 	return 0;
 }
 
+static int all_end(const struct keeper *keeper, const struct resource *resource,
+		   const struct taken *taken, struct err *err)
+{
+	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err) ||
+	    storage_caches_end(keeper, resource, err))
+		return err->rc;
+	storage_unmark(keeper, resource);
+	return 0;
+}
+
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	struct mounted stack[MOUNTED_MAX];
@@ -446,10 +456,8 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	const struct mounted *own = taken_find(&taken, stack, count);
 	struct err ignored;
 
-	if (!taken.point) {
-		storage_caches_end(keeper, resource);
-		return 0;
-	}
+	if (!taken.point)
+		return storage_caches_end(keeper, resource, err);
 	taken.has_copies = !taken.number[0] && !is_in_memory(resource->fs.type, taken.source);
 	if (count && taken_is(&taken, &stack[count - 1])) {
 		/* umount(8) would follow a link that a user has just put there. taken_end() does not. */
@@ -467,11 +475,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 			   "the package may still write there",
 			   taken.point);
 	}
-	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, &taken, err))
-		return err->rc;
-	storage_caches_end(keeper, resource);
-	storage_unmark(keeper, resource);
-	return 0;
+	return all_end(keeper, resource, &taken, err);
 }
 
 const struct resource_driver file_system_driver = {
@@ -574,11 +578,7 @@ int file_system_agent_end(const struct keeper *keeper, const struct resource *re
 	if (!taken_read(keeper, resource, &taken))
 		return 0;
 	taken.has_copies = !taken.number[0] && !is_in_memory(type, taken.source);
-	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, &taken, err))
-		return err->rc;
-	storage_caches_end(keeper, resource);
-	storage_unmark(keeper, resource);
-	return 0;
+	return all_end(keeper, resource, &taken, err);
 }
 
 int file_system_agent_stop_prepare(const struct keeper *keeper, const struct resource *resource,

@@ -97,8 +97,9 @@ int storage_evict(const struct keeper *keeper, struct err *err);
 int storage_caches_take(const struct keeper *keeper, const struct resource *resource,
 			const char *name, const char *node, struct err *err);
 
-/* When its mounts and its fsck have ended: write the dirty pages of those that are not guarded. A failure is only logged. */
-void storage_caches_end(const struct keeper *keeper, const struct resource *resource);
+/* When its mounts and its fsck have ended: write the dirty pages of those that are not guarded.
+ * RC_BUSY: that has failed, and somebody keeps the cache alive. */
+resource_call storage_caches_end;
 
 /* ---- thaw_io.c ---- */
 

@@ -25,6 +25,7 @@
 
 #include "host/clock.h"
 #include "host/device.h"
+#include "host/file.h"
 #include "host/fuse.h"
 #include "host/loop_device.h"
 #include "host/mapping.h"
@@ -46,15 +47,9 @@ static int line_read(const char *folder, const char *name, char *text, size_t si
 {
 	char path[512];
 	ssize_t got;
-	int fd;
 
 	snprintf(path, sizeof path, "%s/%s", folder, name);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return -1;
-	got = read(fd, text, size - 1);
-	close(fd);
-	text[got > 0 ? got : 0] = '\0';
+	got = file_read_await(path, text, size);
 	text[strcspn(text, "\n")] = '\0';
 	return got > 0 ? 0 : -1;
 }
@@ -97,7 +92,7 @@ static int mapping_find(const char *folder, const char *below, const char *patte
 	int is_found = 0;
 
 	snprintf(path, sizeof path, "%s/%s", folder, below);
-	glob(path, 0, NULL, &all);
+	files_find_await(path, &all);
 	for (size_t i = 0; i < all.gl_pathc && !is_found; i++)
 		is_found = line_read(all.gl_pathv[i], "dm/name", name, DM_NAME_LEN) == 0 &&
 			   fnmatch(pattern, name, 0) == 0 &&

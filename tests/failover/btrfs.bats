@@ -147,3 +147,15 @@ is_unmounted() { ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep /run
 	pid_of 'sleep 1079'
 	inside mountpoint "/run/$P"
 }
+
+@test "S1: a lack of descriptors does not hide that it has moved" {
+	disks_make
+	starts_with_user "$old"
+	inside btrfs replace start -B "$old" "$new" "/run/$P"
+	opens_fail "/sys/fs/btrfs/$(blkid -p -o value -s UUID "$new")/devices"
+	ask tell halted
+	eventually opens_have_failed
+	inside pkill -x strace || true
+	await 'halted none none*'
+	is_unmounted
+}

@@ -107,3 +107,13 @@ agent() {
 	export OCF_ROOT=/run/ocf
 	for folder in /run/ocf/resource.d/test /etc/init.d /etc/ha.d/resource.d; do inside install -Dt "$folder" "$T/$1"; done
 }
+
+# opens_fail PATH: the calls of the keeper cannot open it, until the test ends strace
+opens_fail() {
+	local keeper
+	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	inside setsid -f strace -f -o "$T/opens" -P "$1" -e trace=openat -e inject=openat:error="${2:-ENFILE}" -p "$keeper" &>/dev/null
+	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
+}
+
+opens_have_failed() { (($(grep -c INJECTED "$T/opens") > 9)) || [[ $(ask read) == halted* ]]; }

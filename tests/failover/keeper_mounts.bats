@@ -827,16 +827,6 @@ mounts_one() {
 	exec {first}<&- {second}<&-
 }
 
-# opens_fail PATH: the calls of the keeper cannot open it, until the test ends strace
-opens_fail() {
-	local keeper
-	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
-	inside setsid -f strace -f -o "$T/opens" -P "$1" -e trace=openat -e inject=openat:error="${2:-ENFILE}" -p "$keeper" &>/dev/null
-	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
-}
-
-opens_have_failed() { (($(grep -c INJECTED "$T/opens") > 9)) || [[ $(ask read) == halted* ]]; }
-
 stop_while_opens_fail() {
 	local one other first second
 	twins
@@ -928,4 +918,16 @@ stop_while_opens_fail() {
 		ask tell halted
 		await 'halted*'
 	done
+}
+
+@test "S1: a stop ends a reader who keeps the cache of an offline disk" {
+	local one other first second
+	twins
+	start "fs_name $one" "fs_directory /run/$P" 'fs_type ext4'
+	await 'running*'
+	inside setsid -f sleep 1091 <"$one" &>/dev/null
+	exec {first}<&- {second}<&-
+	opens_fail "$one" ENXIO
+	halt
+	is_gone 'sleep 1091'
 }

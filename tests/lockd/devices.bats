@@ -265,6 +265,13 @@ kept = mmap.mmap(0, 4096, prot=mmap.PROT_READ); print(kept[0], flush=True); time
 	run_on a --device "$device" x -- cmp -n 4096 first "${device}p1"
 }
 
+@test "with the largest sectors such pages would stay, and a warning says so" {
+	losetup --sector-size 65536 "$device" || losetup --sector-size 4096 "$device"
+	run -0 run_on a --device "$device" x -- true
+	losetup --sector-size 512 "$device"
+	[[ $output == *"keeps old pages"* ]]
+}
+
 @test "a loop device on the whole disk counts for the partition in which it begins" {
 	losetup --detach "$device"
 	device=$(losetup --find --show --partscan data)
