@@ -35,7 +35,7 @@ struct turn_fact {
 	uint8_t wants_cycle; /* an agent or a unit of it restarts once its dependants have stopped */
 	uint8_t is_forgiven; /* failure_window has passed */
 	uint8_t is_overdue;  /* successor_halt_timeout has passed */
-	uint8_t must_rest;   /* it has just failed here, got no lease, or systemd reloads */
+	uint8_t must_rest; /* it has just failed here, got no lease, a subnet is unknown, or systemd reloads */
 	uint8_t lacks, can_promote, is_role_unsure, is_cycling; /* as in struct copy */
 	uint8_t is_lack_old; /* it was found so after maintenance, a detach or a new file, and nothing has failed */
 	int32_t promotion;
@@ -57,7 +57,7 @@ enum turn_action {
 struct turn {
 	unsigned self;
 	int may_start;	  /* every member has told what it runs */
-	uint16_t waiting; /* the members that start nothing yet; node n is bit n - 1 */
+	uint16_t waiting; /* the members for which nothing stops yet; node n is bit n - 1 */
 	int is_first;	  /* this node has not told yet */
 	int is_detaching;
 	struct turn_fact facts[PACKAGES_MAX];

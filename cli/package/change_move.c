@@ -147,7 +147,8 @@ int change_has_link(const char *node, const char *ip)
 
 	if (rpc_client_ask(&clusterd_daemon, "subnets",
 			   json_pack("{s:s, s:[s]}", "on", node, "subnets", ip), LINK_MS, &answer,
-			   &ignored) == 0)
+			   &ignored) == 0 &&
+	    json_is_boolean(json_array_get(json_object_get(answer, "up"), 0)))
 		is_up = json_is_true(json_array_get(json_object_get(answer, "up"), 0));
 	json_decref(answer);
 	return is_up;

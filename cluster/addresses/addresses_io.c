@@ -87,22 +87,28 @@ static void held_load(const struct ip *ip)
 
 /* ---- answers ---- */
 
-static int subnet_is_up(const char *text)
+/* S1: null until that is known. */
+static json_t *subnet_is_up(const char *text)
 {
 	const struct round *round = &part.round;
 	const struct netlink_address *own;
 	struct ip ip;
 
 	if (!text || ip_read(&ip, text))
-		return 0;
+		return json_false();
 	own = floating_subnet(round->addresses, round->subnets_count, &ip);
-	if (own && round->subnets[own - round->addresses].has_link)
-		return !interface_is_unanswered(round->subnets[own - round->addresses].interface);
+	if (own && round->subnets[own - round->addresses].has_link) {
+		const enum interface_reach reach = interface_reach(
+			round->subnets[own - round->addresses].interface);
+
+		return reach == INTERFACE_UNTOLD ? json_null()
+						 : json_boolean(reach == INTERFACE_PASSES);
+	}
 	FOR_EACH_HELD (it)
 		if (it->lan.has_link && it->address.interfaces[FLOATING_STANDBY][0] &&
 		    ip_contains(&it->address.ip, &ip))
-			return 1;
-	return 0;
+			return json_true();
+	return json_false();
 }
 
 static json_t *subnets_answer(const json_t *request)
@@ -111,8 +117,8 @@ static json_t *subnets_answer(const json_t *request)
 	json_t *up = json_array();
 
 	for (size_t i = 0; i < json_array_size(subnets); i++)
-		json_array_append_new(up, json_boolean(subnet_is_up(
-						  json_string_value(json_array_get(subnets, i)))));
+		json_array_append_new(up,
+				      subnet_is_up(json_string_value(json_array_get(subnets, i))));
 	return json_pack("{s:o}", "up", up);
 }
 

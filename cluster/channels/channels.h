@@ -18,8 +18,13 @@
 /* The keys in force, once the part "ring" has begun. A rotation changes them between two turns of the loop. */
 const struct ring *clusterd_ring(void);
 
-/* Has this interface polling targets, and reaches neither one of them nor a peer? */
-int interface_is_unanswered(const char *name);
+enum interface_reach {
+	INTERFACE_PASSES, /* a peer or a polling target answers, or it has no target */
+	INTERFACE_UNANSWERED,
+	INTERFACE_UNTOLD, /* its first polls are under way */
+};
+
+enum interface_reach interface_reach(const char *name);
 
 /* ---- within this folder ---- */
 

@@ -190,13 +190,21 @@ int interfaces_are_unplugged(const struct clusterd *daemon)
 	return daemon->conf->heartbeats_count > 0;
 }
 
-int interface_is_unanswered(const char *name)
+enum interface_reach interface_reach(const char *name)
 {
-	for (unsigned i = 0; i < polling.count; i++)
-		if (polling.interfaces[i].verdict == NO_ANSWER &&
-		    strcmp(polling.interfaces[i].name, name) == 0)
-			return 1;
-	return 0;
+	enum interface_reach reach = INTERFACE_PASSES;
+
+	for (unsigned i = 0; i < polling.count; i++) {
+		const struct interface *it = &polling.interfaces[i];
+
+		if (it->fd < 0 || strcmp(it->name, name) != 0)
+			continue;
+		if (it->verdict == NO_ANSWER)
+			return INTERFACE_UNANSWERED;
+		if (it->verdict != WORKS && it->verdict != PEERS_GONE)
+			reach = INTERFACE_UNTOLD;
+	}
+	return reach;
 }
 
 /* ---- the beginning ---- */

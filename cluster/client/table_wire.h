@@ -31,7 +31,7 @@ enum table_mode {
 	TABLE_LEAVING,
 	TABLE_ABSENT,
 	TABLE_DETACHING = 4 | TABLE_SERVING,
-	TABLE_WAITING = 8 | TABLE_SERVING, /* it starts nothing yet */
+	TABLE_WAITING = 8 | TABLE_SERVING, /* it starts nothing yet, or is unsure that it can */
 };
 
 /* Returns 0 if there is no room. */

@@ -308,6 +308,9 @@ int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_do
 /* Its keys are the locks whose disks lockd has not reached for a while; "*": all. Borrowed; may be NULL. */
 json_t *clusterd_unreached(void);
 
+/* The same at this moment. The caller owns it; it may be NULL. */
+json_t *clusterd_missed(const struct clusterd *daemon);
+
 /* For each lock that lockd waits for: its holder's number, if that is silent on the lock disks. Borrowed; may be NULL. */
 json_t *clusterd_awaited(void);
 

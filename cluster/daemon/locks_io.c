@@ -416,7 +416,8 @@ static void unreached_look(struct clusterd *daemon, mono_t now)
 		    mono_diff_ms(from, now) >= UNREACHED_MS)
 			json_object_set_new(lasting, name, json_true());
 	}
-	daemon->has_changed |= !json_equal(lasting, unreached.lasting);
+	daemon->has_changed |= !json_equal(lasting, unreached.lasting) ||
+			       json_object_size(since) != json_object_size(unreached.since);
 	json_decref(names);
 	json_decref(unreached.since);
 	json_decref(unreached.lasting);
@@ -445,6 +446,11 @@ static void tick(struct clusterd *daemon, mono_t now)
 json_t *clusterd_unreached(void)
 {
 	return unreached.lasting;
+}
+
+json_t *clusterd_missed(const struct clusterd *daemon)
+{
+	return daemon->conf->disks_count ? unreached_now(clock_now()) : NULL;
 }
 
 json_t *clusterd_awaited(void)

@@ -67,15 +67,16 @@ static json_t *facts_make(const struct clusterd *daemon)
 				  "lost", nodes_have(view->lost, n), "proven",
 				  (int)proof_of(daemon, n).resources, "paused",
 				  takes_nothing_new(daemon, n)));
-	return json_pack("{s:i, s:I, s:I, s:I, s:I, s:b, s:s?, s:o, s:b, s:b, s:b, s:O*}", "self",
-			 (int)daemon->self, "epoch", (json_int_t)view->epoch, "log",
+	return json_pack("{s:i, s:I, s:I, s:I, s:I, s:b, s:s?, s:o, s:b, s:b, s:b, s:O*, s:o*}",
+			 "self", (int)daemon->self, "epoch", (json_int_t)view->epoch, "log",
 			 (json_int_t)log->position.epoch, "version",
 			 (json_int_t)version_until(log, log->committed), "since",
 			 (json_int_t)daemon->lease.since, "quorate",
 			 daemon->lease.since && mono_before(clock_now(), daemon->lease.until),
 			 "stop", daemon->lease.stop, "nodes", nodes, "newcomers",
 			 clusterd_newcomers(daemon), "idle", daemon->memory->is_idle, "old_config",
-			 daemon->node.has_old_config, "unreached", clusterd_unreached());
+			 daemon->node.has_old_config, "unreached", clusterd_unreached(), "missed",
+			 clusterd_missed(daemon));
 }
 
 static void reader_answer(struct clusterd *daemon)

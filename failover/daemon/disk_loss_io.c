@@ -34,6 +34,17 @@ static int has_lasted(mono_t *since, int is_true, uint32_t ms)
 	return is_true && turn_is_due(mono_add_ms(*since, ms));
 }
 
+int disk_loss_is_in_doubt(unsigned p)
+{
+	const struct package *package = packaged.world.packages[p];
+	struct err ignored;
+
+	return (json_object_get(packaged.missed, "*") ||
+		json_object_get(packaged.missed, package->name)) &&
+	       package_has_lock(package, packaged.world.conf) &&
+	       machine_lock_check(package, &ignored) == 0;
+}
+
 void disk_loss_fact(unsigned p, struct turn_fact *fact)
 {
 	const struct package *package = packaged.world.packages[p];
@@ -44,7 +55,9 @@ void disk_loss_fact(unsigned p, struct turn_fact *fact)
 	struct keeper_order order = local->order;
 	struct err logged;
 
-	if (is_lost)
+	/* A new clusterd has forgotten for how long. */
+	if (is_lost || (!fact->state && disk_loss_is_in_doubt(p) &&
+			packaged.world.states[p].copies[packaged.self].lacks == FAILURE_DISK))
 		fact->lacks = FAILURE_DISK;
 	order.is_diskless = has_lasted(&local->halting_since,
 				       is_lost && fact->state == COPY_HALTING, package->disk_ms);

@@ -131,7 +131,8 @@ static const char *wait_tell(const struct plan *plan, unsigned p, char *why, siz
 		return NULL;
 	waits = step->is_ready ? turn_wait() : plan_say(&packaged.world, p, step->waits, text);
 	if (!waits && turn_waiting() >> (step->node - 1) & 1)
-		waits = "that node asks what runs by hand; see holdfast status there";
+		waits = "that node asks what runs by hand, or checks its disks and subnets; see "
+			"holdfast status there";
 	if (waits)
 		snprintf(why, size, "its start on %s waits: %s", node_name(step->node), waits);
 	return !step->is_ready && packaged.world.nodes[step->waits.node].state == NODE_LOST

@@ -275,6 +275,8 @@ static void world_take(const json_t *facts)
 	packaged.is_idle = member_is_true(facts, "idle");
 	json_decref(packaged.unreached);
 	packaged.unreached = json_incref(json_object_get(facts, "unreached"));
+	json_decref(packaged.missed);
+	packaged.missed = json_incref(json_object_get(facts, "missed"));
 	packaged.is_halting = member_is(facts, "stop", "halt");
 	packaged.world.is_quorate = member_is_true(facts, "quorate");
 	memset(packaged.world.nodes, 0, sizeof packaged.world.nodes);

@@ -74,6 +74,7 @@ extern struct packaged {
 	char *texts[PACKAGES_MAX];
 	json_t *values[VALUES_MAX];
 	json_t *unreached; /* its keys are locks that this node cannot take; "*": all */
+	json_t *missed;	   /* the same, but it may not have lasted yet */
 } packaged;
 
 /* ---- packaged.c ---- */
@@ -224,6 +225,9 @@ void hangs_settle(void);
 /* After machine_fact(). It may set `lacks`, and tells the keeper whether it is diskless. */
 void disk_loss_fact(unsigned p, struct turn_fact *fact);
 
+/* Does this node miss a disk of it, and not yet for so long that it lacks that disk? */
+int disk_loss_is_in_doubt(unsigned p);
+
 /* ---- base_loss_io.c ---- */
 
 /* After all other facts. It sets `is_baseless` and `is_spared`, and tells the keeper. */
@@ -264,7 +268,7 @@ const char *turn_unwritten(void);
 /* What all starts wait for at present; NULL: nothing. */
 const char *turn_wait(void);
 
-/* The other members that start nothing yet: node n is bit n - 1. */
+/* The other members for which nothing stops yet: node n is bit n - 1. */
 uint16_t turn_waiting(void);
 
 /* Has the moment come? If not, there will be a turn then. */
@@ -376,6 +380,9 @@ void values_tidy(struct bytes_out *out);
 
 /* Returns 0 while some monitored subnet has never been looked at. */
 int subnets_settle(void);
+
+/* Is it too early to tell whether this node has a subnet of that package, or has it when others do not? */
+int subnets_are_in_doubt(unsigned p);
 
 /* The first generic resource of the package that is not up on that node; NULL: none. */
 const char *value_lacking(const struct package *package, unsigned node);

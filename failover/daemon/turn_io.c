@@ -243,12 +243,24 @@ static void lack_judge(unsigned p, int is_sound, struct turn_fact *fact)
 	fact->is_lack_old = local->sound_with != file;
 }
 
-static enum table_mode own_mode(int has_answers)
+/* S1: that the log shows no lack here is no promise yet. A node whose former boot is lost tells of none. */
+static int may_lack_untold(void)
+{
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		if (packaged.world.nodes[packaged.self].state == NODE_LOST ||
+		    disk_loss_is_in_doubt(p) || subnets_are_in_doubt(p))
+			return 1;
+	return 0;
+}
+
+static enum table_mode own_mode(int has_answers, int is_unsure)
 {
 	if (packaged.is_halting)
 		return TABLE_LEAVING;
 	if (detach_is_wanted() && !packaged.is_idle)
 		return TABLE_DETACHING;
+	if (is_unsure)
+		return TABLE_WAITING;
 	/* Each node that joins is asked. That is worth no write unless it takes long. */
 	if (has_answers || (packaged.modes[packaged.self] == TABLE_SERVING && !hands_wait()))
 		return TABLE_SERVING;
@@ -271,7 +283,7 @@ static void turn_take(void)
 	static struct plan plan;
 	const unsigned self = packaged.self;
 	enum table_mode mode;
-	int has_answers, must_write;
+	int has_answers, is_unsure, must_write;
 
 	packaged.has_changed = 0;
 	turn_at = MONO_NEVER;
@@ -281,10 +293,11 @@ static void turn_take(void)
 	removed_forget(&change);
 	turn.self = self;
 	has_answers = hands_enter(&change.world);
-	mode = own_mode(has_answers);
+	is_unsure = may_lack_untold();
+	mode = own_mode(has_answers, is_unsure);
 	turn.may_start = !is_forming() && all_have_told() && has_answers &&
 			 !packaged.has_old_config;
-	turn.waiting = turn_waiting() | (turn.may_start ? 0 : 1U << (self - 1));
+	turn.waiting = turn_waiting() | (turn.may_start && !is_unsure ? 0 : 1U << (self - 1));
 	turn.is_first = packaged.modes[self] == TABLE_UNTOLD ||
 			packaged.modes[self] == TABLE_ABSENT;
 	turn.is_detaching = detach_is_wanted();

@@ -17,10 +17,13 @@ enum { VALUES_BYTES_MAX = 48 * 1024, VALUE_BYTES_MAX = 600, BOOT_DIGITS = 8 };
 
 static struct {
 	json_t *up;	    /* by name */
+	json_t *is_told;    /* by name: `up` is from the last answer */
 	json_t *changed_ns; /* by name: when it last went down, or came back */
 	json_t *unrest_ns; /* by name: the first change of those that have followed each other without a rest */
 	json_t *asked; /* names; NULL: no question is open */
 	mono_t again_at;
+	json_int_t since; /* as in packaged */
+	mono_t joined_at; /* when that has last changed */
 } subnets;
 
 static json_t *deferred;	     /* values of this node by name; null: removed */
@@ -412,9 +415,15 @@ static void subnets_answered(void *context, const json_t *answer, const struct e
 	(void)context;
 	json_array_foreach (subnets.asked, i, name) {
 		json_t *was = json_object_get(subnets.up, json_string_value(name));
-		json_t *is = err ? was : json_array_get(json_object_get(answer, "up"), i);
+		json_t *told = err ? NULL : json_array_get(json_object_get(answer, "up"), i);
+		const int is_told = json_is_boolean(told);
+		json_t *is = is_told ? told : was;
 
-		packaged.has_changed |= !json_equal(is, was);
+		packaged.has_changed |= !json_equal(is, was) ||
+					is_told != member_is_true(subnets.is_told,
+								  json_string_value(name));
+		json_object_set_new(subnets.is_told, json_string_value(name),
+				    json_boolean(is_told));
 		if (json_is_boolean(was) && !json_equal(is, was))
 			subnet_changed(json_string_value(name));
 		json_object_set(subnets.up, json_string_value(name), is ?: json_null());
@@ -447,9 +456,13 @@ int subnets_settle(void)
 
 	if (!subnets.up) {
 		subnets.up = json_object();
+		subnets.is_told = json_object();
 		subnets.changed_ns = json_object();
 		subnets.unrest_ns = json_object();
 	}
+	if (subnets.since != packaged.since)
+		subnets.joined_at = clock_now();
+	subnets.since = packaged.since;
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		for (unsigned s = 0; s < packaged.world.packages[p]->subnets_count; s++) {
 			const char *name = packaged.world.packages[p]->subnets[s];
@@ -465,6 +478,23 @@ int subnets_settle(void)
 }
 
 /* ---- for one package ---- */
+
+int subnets_are_in_doubt(unsigned p)
+{
+	const struct package *package = packaged.world.packages[p];
+
+	for (unsigned s = 0; s < package->subnets_count; s++)
+		if (!member_is_true(subnets.is_told, package->subnets[s]))
+			return 1;
+	/* This node may have joined because the switch is back, before the owner has noticed that. */
+	FOR_EACH_NAMED_NODE (n) {
+		const struct copy *copy = &packaged.world.states[p].copies[n];
+
+		if (n != packaged.self && copy->state && copy->lacks == FAILURE_NETWORK)
+			return !turn_is_due(mono_add_ms(subnets.joined_at, rest_ms()));
+	}
+	return 0;
+}
 
 static void promotion_fact(const struct package *package, struct turn_fact *fact)
 {
@@ -484,7 +514,7 @@ static void promotion_fact(const struct package *package, struct turn_fact *fact
 int value_fact(const struct package *package, struct turn_fact *fact)
 {
 	const int is_promoted = fact->state == COPY_PROMOTING || fact->state == COPY_PROMOTED;
-	int is_any_down = 0, is_any_changing = 0;
+	int are_all_up = 1, is_any_changing = 0;
 
 	for (unsigned s = 0; s < package->subnets_count; s++) {
 		const char *name = package->subnets[s];
@@ -494,14 +524,16 @@ int value_fact(const struct package *package, struct turn_fact *fact)
 
 		if (is_changing ? fact->state == COPY_HALTED : is_down)
 			fact->lacks = FAILURE_NETWORK;
-		is_any_down |= is_down;
+		if (fact->state == COPY_HALTED && !member_is_true(subnets.is_told, name))
+			fact->must_rest = 1;
+		are_all_up &= !flaps && member_is_true(subnets.up, name);
 		is_any_changing |= is_changing;
 	}
 	if (value_lacking(package, packaged.self))
 		fact->lacks = FAILURE_VALUE;
 	if (package->type == PACKAGE_PROMOTABLE && (is_promoted || !is_any_changing))
 		promotion_fact(package, fact);
-	return !is_any_down && !fact->lacks;
+	return are_all_up && !fact->lacks;
 }
 
 static json_t *item_make(const char *name, int is_known, int is_up)

@@ -196,6 +196,12 @@ void values_tidy(struct bytes_out *out)
 	(void)out;
 }
 
+int subnets_are_in_doubt(unsigned p)
+{
+	(void)p;
+	return 0;
+}
+
 int subnets_settle(void)
 {
 	return 1;
