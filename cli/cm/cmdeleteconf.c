@@ -65,7 +65,7 @@ static int detached_check(struct admin *admin, unsigned node)
 	json_decref(left);
 	if (!names[0])
 		return 0;
-	return ADMIN_FAIL(admin, RC_STATE, "there: holdfast package give-back --stop",
+	return ADMIN_FAIL(admin, RC_STATE, "there: holdfast package give-back --stop PACKAGE",
 			  "%s still runs package %s", node ? admin->names[node] : "this node",
 			  names);
 }

@@ -297,6 +297,30 @@ static void unnoticed_warn(struct admin *admin, unsigned node)
 	admin->err = why;
 }
 
+/* What is detached or runs by hand is not the cluster's to stop. The keepers' files tell, also without packaged. */
+static void survivors_warn(struct admin *admin, unsigned node)
+{
+	const struct err why = admin->err;
+	json_t *answer = NULL, *name;
+	size_t i;
+
+	if (admin_ask(admin, node, "packages-by-hand", NULL, &answer))
+		admin_say(admin, "warning",
+			  "warning: %s does not tell whether a package runs on there: %s",
+			  admin->names[node], admin->err.text);
+	json_array_extend(json_object_get(answer, "detached"), json_object_get(answer, "names"));
+	json_array_foreach (json_object_get(answer, "detached"), i, name) {
+		admin_say(admin, "warning",
+			  "warning: package %s %s on %s, detached or by hand; to stop it there: "
+			  "holdfast package give-back --stop %s",
+			  json_string_value(name) ?: "",
+			  cm_given.is_preview ? "would stay" : "stays", admin->names[node],
+			  json_string_value(name) ?: "");
+	}
+	json_decref(answer);
+	admin->err = why;
+}
+
 static int nodes_halt(struct admin *admin, nodes_t nodes, int is_all, json_t **survey)
 {
 	const nodes_t others = admin_listed(admin, "members") & ~nodes;
@@ -321,7 +345,7 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, int is_all, json_t **s
 	/* The halt has worked, whatever becomes of the packages elsewhere. */
 	if (rc == 0 && !is_all && !others && json_array_size(moving))
 		admin_say(admin, "warning",
-			  "warning: no member is left, so no package runs; cmruncl starts them "
+			  "warning: no member is left to take the packages; cmruncl starts them "
 			  "again");
 	if (rc == 0 && !is_all && others && member_is_true(admin->status, "quorate") &&
 	    change_await(admin, moving, *survey, GOAL_NO_FAULT)) {
@@ -417,6 +441,8 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 			change_folder_warn(admin, survey, NULL);
 		rc = voteless_first_halt(admin, nodes, first, is_all, &survey);
 	}
+	FOR_EACH_NODE (n, rc == 0 && has_packages && !halt_detaches ? nodes : 0)
+		survivors_warn(admin, n);
 	json_decref(survey);
 	return rc;
 }

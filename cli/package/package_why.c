@@ -46,7 +46,8 @@ static const char *why_word(const json_t *nodes, const json_t *node, char *text,
 		if (member_is_true(node, "chosen") || !member_is_true(it, "chosen") ||
 		    !member_is(it, "why", why))
 			continue;
-		snprintf(text, size, "%s is chosen instead", member_text(it, "name"));
+		snprintf(text, size, "could run it, but %s is chosen instead",
+			 member_text(it, "name"));
 		return text;
 	}
 	return why;

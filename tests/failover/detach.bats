@@ -206,3 +206,19 @@ detach_hangs() {
 	flock -u "$folder"
 	wait $!
 }
+
+@test "a halt with -f names what stays: detached, or by hand" {
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node b -- sleep 900
+	on b holdfast package detach
+	run -0 on a cmhaltcl -f -t
+	[[ $output == *'package db would stay on b'* ]]
+	run -0 on a cmhaltcl -f
+	[[ $output == *'package db stays on b'*'holdfast package give-back --stop db'* ]]
+	on b holdfast package give-back --stop db
+	run -0 on a cmhaltcl -f
+	[[ $output != *warning* ]]
+	on b holdfast package break-glass --yes db
+	run -0 on b cmhaltnode -f
+	[[ $output == *'package db stays on b'* ]]
+}
