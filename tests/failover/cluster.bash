@@ -31,7 +31,7 @@ teardown() {
 }
 
 # What the daemons have said during this test.
-said() { tail -n "+$log_from" "$NODES/log"; }
+said() { tail -n "+${log_from:-1}" "$NODES/log"; }
 has_said() { said | grep -qE "$1"; }
 
 # op NODE OP [MEMBERS, as for jq]: prints the answer, and fails with it

@@ -44,21 +44,21 @@ has_polled() { nodes ask "$1" status | jq -e '.interfaces[0].state == "down"'; }
 	runs_on a db
 }
 
-# returns_without DISK
+# returns_without DISK NODE...: it is away for those
 returns_without() {
 	cluster 3 --packages --shared db --lock tgtd
 	package db 'failback_policy automatic' 'fs_name /dev/shared/db' 'fs_directory /run/db' 'fs_type ext4'
 	runs_on a db
 	on a cmhaltnode -f
 	runs_on b db
-	nodes away "$1" a c
+	nodes away "$@"
 	eventually lacks c disk
 	on a cmrunnode
 	eventually lacks a disk
 	run ! has_said 'db stops on b'
-	nodes back "$1" a c
+	nodes back "$@"
 	runs_on a db
 }
 
-@test "and only when its node has the lock disk" { returns_without lock; }
-@test "and its guarded disk" { returns_without data; }
+@test "and only when its node has the lock disk" { returns_without lock a b c; }
+@test "and its guarded disk" { returns_without data a c; }
