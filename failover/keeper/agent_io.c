@@ -594,9 +594,11 @@ int agent_demote(const struct keeper *keeper, const struct resource *resource, s
 	if (status)
 		return change_failed(status);
 	/* Some can only demote by stopping. */
-	if (agent_look(&agent, 0, err) == OCF_NOT_RUNNING)
-		return agent_start(keeper, resource, err);
-	return role_look(keeper, resource, OCF_SUCCESS, err);
+	if (agent_look(&agent, 0, err) != OCF_NOT_RUNNING)
+		return role_look(keeper, resource, OCF_SUCCESS, err);
+	if (!keeper->order.is_by_hand)
+		launch_under_lease();
+	return agent_start(keeper, resource, err);
 }
 
 /* S1: without a stop that has succeeded, only a clear answer counts. */
