@@ -158,17 +158,27 @@ static int order_read(const char *package, struct keeper_order *order, struct er
 	return rc;
 }
 
+/* S5: the proofs of an order are about former copies. They say nothing of one that runs beside this, or did until now. */
+static int may_have_copies(void)
+{
+	return strcmp(getenv("SG_PACKAGE_TYPE") ?: "", "failover") != 0;
+}
+
 /* The script of a package that was started by hand has no lease to rest on. An address that is here already keeps its owner. */
 static int add(const struct resource *address, struct err *err)
 {
 	const char *package = getenv("SG_PACKAGE_NAME");
 	struct keeper_order order;
 	const int rc = package ? order_read(package, &order, err) : RC_STATE;
+	const int asks_others = rc == 0 && !order.is_by_hand && may_have_copies();
 	int is_new;
 
 	if (rc && rc != RC_STATE)
 		return rc;
 	if (rc == 0 && !order.is_by_hand && proof_await(package, &order, err))
+		return err->rc;
+	/* The long wait comes before the lock, which a halt needs. */
+	if (asks_others && others_await(address->name, err))
 		return err->rc;
 	if (rc == 0 && address_lock(address, err))
 		return err->rc;
@@ -179,6 +189,8 @@ static int add(const struct resource *address, struct err *err)
 		return address_validate(address, err) ?: add_alone(address, is_new, err);
 	if (is_new && added_note(package, address->name, err))
 		return err->rc;
+	if (asks_others)
+		return add_alone(address, is_new, err);
 	return address_start(address, order.is_by_hand ? ADDRESS_LASTING : ADDRESS_LEASED, err);
 }
 

@@ -152,3 +152,31 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	run ! on a env SG_PACKAGE_NAME=db cmmodnet -a -i $ip 10.13.1.0
 	lacks a $ip
 }
+
+# The service of a package of many copies calls cmmodnet whenever the test says so.
+leads() { echo >"lead.$1"; }
+
+@test "S5: a copy takes no address from another copy, be that on a member or on a lost node" {
+	cluster 2 --packages --guard --set 'NO_QUORUM_POLICY freeze' --set 'MEMBER_TIMEOUT 3s'
+	mkfifo lead.a lead.b
+	cat >leader <<-EOF
+		cd $PWD
+		while read -r <lead.\$SG_NODE; do
+			timeout 5 $HOLDFAST_BIN/cmmodnet -a -i $ip 10.13.1.0
+			echo \$SG_NODE \$?
+		done &>>story
+	EOF
+	printf '%s\n' 'package_name many' 'package_type multi_node' 'node_name *' 'service_name s' "service_cmd \"/bin/bash $PWD/leader\"" >many.conf
+	op a package-apply "texts: [$(jq -Rs . many.conf)]"
+	eventually package_is a many 'all(.nodes[]; .state == "running")'
+	leads a
+	eventually has a $ip
+	nodes unplug a 1
+	leads b
+	eventually grep 'is in use by a' story
+	nodes pause a
+	await b '.quorate and .lost == ["a"]'
+	leads b
+	eventually grep -x 'b 124' story
+	lacks b $ip
+}
