@@ -67,7 +67,9 @@ static int detached_refuse(struct change *change)
 
 	if (!nodes || change->world.packages[change->p]->copies > 1)
 		return 0;
-	return err_set(&change->err, RC_STATE, "attach it, or give it back, first",
+	return err_set(&change->err, RC_STATE,
+		       "attach it, or give it back, first; if that machine is off, see holdfast "
+		       "package forget",
 		       "package %s: runs on %s without the cluster", name_of(change),
 		       first_of(nodes));
 }
