@@ -138,7 +138,7 @@ static void question_answer(struct question *question)
 	json_t *answer = NULL;
 
 	if (question->kind == QUESTION_RENEWAL) {
-		answer = json_pack("{s:b}", "held",
+		answer = json_pack("{s:b, s:b}", "accepts", 1, "held",
 				   it && !it->core.is_doubted && !it->core.is_removed);
 		if (it)
 			err = it->why;
@@ -206,6 +206,13 @@ static int is_last_to_stop(const struct clusterd *daemon)
 	return daemon->lease.stop != NULL;
 }
 
+static void renewal_take(const struct question *question)
+{
+	if (member_is_true(question->call->request, "asks"))
+		floating_accept(part.round.home, &question->ip);
+	held_load(&question->ip);
+}
+
 static void round_begin(uv_timer_t *timer)
 {
 	struct clusterd *daemon = part.daemon;
@@ -220,7 +227,7 @@ static void round_begin(uv_timer_t *timer)
 			round->wants_subnets = 1;
 		else if (held_find(&it->ip) ||
 			 (daemon->lease.is_held && lease_attach(daemon, DEPENDANT, &err) == 0))
-			held_load(&it->ip);
+			renewal_take(it);
 	}
 	if (part.announces)
 		FOR_EACH_HELD (it)

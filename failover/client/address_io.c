@@ -203,8 +203,8 @@ int address_lock(const struct resource *resource, struct err *err)
 }
 
 /* Have it read the file of the address anew. Returns 1 if it has renewed the address, 0 if it has not, or an rc.
- * A clusterd that does not run will read the files when it starts. */
-static int clusterd_tell(const struct ip *ip, mono_t deadline, struct err *err)
+ * `asks`: after floating_ask(). A clusterd that does not run will read the accepted files when it starts. */
+static int clusterd_tell(const struct ip *ip, int asks, mono_t deadline, struct err *err)
 {
 	struct rpc_client *client;
 	json_t *answer = NULL;
@@ -212,8 +212,12 @@ static int clusterd_tell(const struct ip *ip, mono_t deadline, struct err *err)
 	int rc = rpc_client_open(&client, &clusterd_daemon, NULL, deadline, err);
 
 	if (rc == 0) {
-		rc = rpc_client_call(client, "address", json_pack("{s:s}", "ip", IP_TEXT(ip)),
+		rc = rpc_client_call(client, "address",
+				     json_pack("{s:s, s:b}", "ip", IP_TEXT(ip), "asks", asks),
 				     deadline, NULL, NULL, &answer, err);
+		/* One of an earlier version finds it at the next call. */
+		if (rc == 0 && asks && !member_is_true(answer, "accepts"))
+			floating_accept(home(), ip);
 		rc = rc ? rc : member_is_true(answer, "held");
 		json_decref(answer);
 		rpc_client_close(client);
@@ -239,9 +243,9 @@ static int renewal_set(const struct floating *it, int is_wanted, struct err *err
 	do {
 		if (!is_wanted)
 			floating_forget(home(), &it->ip);
-		else if (floating_save(home(), it, err))
+		else if (floating_ask(home(), it, err))
 			return err->rc;
-		rc = clusterd_tell(&it->ip, deadline, err);
+		rc = clusterd_tell(&it->ip, is_wanted, deadline, err);
 		if (rc == is_wanted)
 			return err->rc = 0;
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
@@ -359,7 +363,8 @@ int address_check(const struct resource *resource, struct err *err)
 		return err_set(err, RC_STATE, "see ip address",
 			       "address %s: is not on this machine", resource->name);
 	if (!sight.device &&
-	    is_refusal(clusterd_tell(&sight.it.ip, mono_add_ms(clock_now(), 20L * AGAIN_MS), err)))
+	    is_refusal(
+		    clusterd_tell(&sight.it.ip, 0, mono_add_ms(clock_now(), 20L * AGAIN_MS), err)))
 		return err->rc;
 	return err->rc = 0;
 }

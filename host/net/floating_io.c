@@ -174,9 +174,30 @@ static int file_put(const char *path, const void *data, size_t bytes, struct err
 	return rc;
 }
 
-int floating_save(const char *home, const struct floating *it, struct err *err)
+static const char *asked_path(char path[PATH_MAX], const char *home, const struct ip *ip)
 {
-	return file_put(ADDRESS_PATH(home, IP_TEXT(&it->ip)), it, sizeof *it, err);
+	snprintf(path, PATH_MAX, "%s.addresses/+%s", home, IP_TEXT(ip));
+	return path;
+}
+
+int floating_ask(const char *home, const struct floating *it, struct err *err)
+{
+	char path[PATH_MAX];
+	struct floating accepted;
+
+	asked_path(path, home, &it->ip);
+	if (floating_load(home, &it->ip, &accepted) || memcmp(&accepted, it, sizeof *it) != 0)
+		return file_put(path, it, sizeof *it, err);
+	/* A start that is made again needs no room. */
+	unlink(path);
+	return 0;
+}
+
+void floating_accept(const char *home, const struct ip *ip)
+{
+	char path[PATH_MAX];
+
+	rename(asked_path(path, home, ip), ADDRESS_PATH(home, IP_TEXT(ip)));
 }
 
 int floating_load(const char *home, const struct ip *ip, struct floating *it)
@@ -195,6 +216,10 @@ int floating_load(const char *home, const struct ip *ip, struct floating *it)
 
 void floating_forget(const char *home, const struct ip *ip)
 {
+	char path[PATH_MAX];
+
+	/* In this order, for clusterd may accept it in between. */
+	unlink(asked_path(path, home, ip));
 	unlink(ADDRESS_PATH(home, IP_TEXT(ip)));
 }
 

@@ -5,7 +5,8 @@
  * Callers: cluster/addresses, which renews such addresses; failover/client/address_io.c, which asks for that.
  *
  * The two share files beside the socket of clusterd, which `home` names:
- *	HOME.addresses/IP	clusterd is to renew this address
+ *	HOME.addresses/IP	clusterd renews this address
+ *	HOME.addresses/+IP	a client asks for that; it means nothing without his request
  *	HOME.disabled/NAME	this interface counts as failed
  */
 #ifndef HOLDFAST_FLOATING_IO_H
@@ -54,7 +55,9 @@ int floating_remove(const struct floating *it, enum floating_side side, struct e
 
 /* ---- the files ---- */
 
-int floating_save(const char *home, const struct floating *it, struct err *err);
+/* S5: a client may be killed while he waits for a lease. So his file counts only once clusterd has accepted it. */
+int floating_ask(const char *home, const struct floating *it, struct err *err);
+void floating_accept(const char *home, const struct ip *ip);
 
 /* RC_STATE: there is none, and *it is as it was. */
 int floating_load(const char *home, const struct ip *ip, struct floating *it);

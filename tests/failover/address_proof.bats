@@ -180,3 +180,27 @@ leads() { echo >"lead.$1"; }
 	eventually grep -x 'b 124' story
 	lacks b $ip
 }
+
+@test "S5: a copy that runs by hand adds none" {
+	cluster 2 --packages
+	on a holdfast package add many --set package_type=multi_node -- sleep 900
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y many </dev/null
+	run -1 on a env SG_PACKAGE_NAME=many SG_PACKAGE_TYPE=multi_node cmmodnet -a -i $ip 10.13.1.0
+	[[ $output == *'another copy may have the address'* ]]
+	lacks a $ip
+}
+
+@test "S5: an address does not come later if its cmmodnet was killed while it waited for a lease" {
+	cluster 2 --set 'MEMBER_TIMEOUT 3s'
+	on a cmhaltnode
+	on a setsid -f cmmodnet -a -i $ip 10.13.1.0 &>/dev/null 3>&-
+	eventually compgen -G "$NODES/a/run/*.addresses/*$ip"
+	on a pkill -KILL -x cmmodnet
+	on a cmrunnode
+	on a cmmodnet -a -i 10.13.1.51 10.13.1.0
+	nodes restart a clusterd
+	on a cmmodnet -a -i 10.13.1.52 10.13.1.0
+	has a 10.13.1.51
+	lacks a $ip
+}
