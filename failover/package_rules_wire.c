@@ -204,13 +204,29 @@ static int is_same(const char *a, const char *b)
 	return a == b || if_same(a, b);
 }
 
+static int has_instance(const struct resource *agent)
+{
+	size_t length;
+
+	return *agent->agent.type == 'o' || service_of(agent, &length);
+}
+
+/* Of an OCF agent, or of a service of the system. Two resources that have none count as the same. */
+static int is_same_instance(const struct resource *a, const struct resource *b)
+{
+	if (a->kind != RESOURCE_AGENT || b->kind != RESOURCE_AGENT)
+		return 1;
+	return agents_clash(a, b) || services_clash(a, b) || !(has_instance(a) || has_instance(b));
+}
+
 int package_resources_take_the_same(const struct resource *a, const struct resource *b)
 {
 	const struct resource_use of_a = resource_use(a), of_b = resource_use(b);
 
 	return (of_a.address && of_b.address ? addresses_same(of_a.address, of_b.address)
 					     : of_a.address == of_b.address) &&
-	       is_same(of_a.group, of_b.group) && is_same(of_a.volume, of_b.volume) &&
+	       is_same_instance(a, b) && is_same(of_a.group, of_b.group) &&
+	       is_same(of_a.volume, of_b.volume) &&
 	       is_same(package_mount_point(a), package_mount_point(b)) &&
 	       is_same(package_agent_setting(a, "Filesystem", "device"),
 		       package_agent_setting(b, "Filesystem", "device"));

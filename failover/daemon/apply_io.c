@@ -67,7 +67,7 @@ static int text_take(struct change *change, const json_t *text)
 	return 0;
 }
 
-/* S5: the proof that an agent or a script waits for depends on what it is. The name of an agent says nothing. */
+/* S5: the proof that an agent or a script waits for depends on what it is. */
 static int stands_for(const struct resource *next, const struct resource *old)
 {
 	if (next->kind != old->kind || !package_resources_take_the_same(next, old))

@@ -240,11 +240,11 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	package db "run_script $PWD/control" 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false' \
 		'takeover_proof all' 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2'
 	eventually started 'db a'
-	for change in s/IPaddr2/Dummy/ s/run_script/external_script/ /takeover_proof/d '/agent_type/a agent_disks_only yes'; do
+	for change in s/IPaddr2/Dummy/ s/run_script/external_script/ /takeover_proof/d '/agent_type/a agent_disks_only yes' 's/agent_name x/agent_name y/'; do
 		run ! op a package-apply "texts: [$(sed "$change" db.conf | jq -Rs .)]"
 		[[ $output == *"runs, and still"* ]]
 	done
-	op a package-apply "texts: [$(sed 's/agent_name x/agent_name y/' db.conf | jq -Rs .)]"
+	op a package-apply "texts: [$(sed '/agent_type/a agent_parameter nic eth1' db.conf | jq -Rs .)]"
 }
 
 @test "S5: a package that runs gives up nothing that its agents use" {
