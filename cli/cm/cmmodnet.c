@@ -139,9 +139,15 @@ static int add_alone(const struct resource *address, int is_new, struct err *err
 }
 
 /* S5: the proofs of an order are about former copies. They say nothing of one that runs beside this, or did until now. */
-static int may_have_copies(void)
+static int may_have_copies(const char *name)
 {
-	return strcmp(getenv("SG_PACKAGE_TYPE") ?: "", "failover") != 0;
+	static struct package started;
+	char *text = keeper_text(name);
+	struct err ignored;
+	const int is_read = text && package_read(&started, "", text, strlen(text), &ignored) == 0;
+
+	free(text);
+	return !is_read || started.type != PACKAGE_FAILOVER;
 }
 
 /* S5: the cluster must not adopt an address without a lifetime. So a start by hand is marked before the order can change.
@@ -156,11 +162,10 @@ static int order_read(const char *package, struct keeper_order *order, struct er
 			     "package %s: its order cannot be read, so its former node may still "
 			     "have the address",
 			     package);
-	else if (rc == 0 && order->is_by_hand && may_have_copies())
+	else if (rc == 0 && order->is_by_hand && may_have_copies(package))
 		rc = err_set(err, RC_CONFIG,
 			     "give it back first, or put the address into a failover package",
-			     "package %s: runs by hand, and another copy may have the address "
-			     "(SG_PACKAGE_TYPE is not failover)",
+			     "package %s: runs by hand, and another copy may have the address",
 			     package);
 	else if (rc == 0 && order->is_by_hand && keeper_file_put(package, "lasting", ""))
 		rc = err_set(err, RC_INTERNAL, "make room in /run", "package %s: %s", package,
@@ -176,7 +181,7 @@ static int add(const struct resource *address, struct err *err)
 	const char *package = getenv("SG_PACKAGE_NAME");
 	struct keeper_order order;
 	const int rc = package ? order_read(package, &order, err) : RC_STATE;
-	const int asks_others = rc == 0 && may_have_copies();
+	const int asks_others = rc == 0 && may_have_copies(package);
 	int is_new;
 
 	if (rc && rc != RC_STATE)

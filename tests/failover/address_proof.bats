@@ -186,7 +186,7 @@ leads() { echo >"lead.$1"; }
 	on a holdfast package add many --set package_type=multi_node -- sleep 900
 	on a cmhaltcl -f
 	on a holdfast package break-glass -y many </dev/null
-	run -1 on a env SG_PACKAGE_NAME=many SG_PACKAGE_TYPE=multi_node cmmodnet -a -i $ip 10.13.1.0
+	run -1 on a env SG_PACKAGE_NAME=many cmmodnet -a -i $ip 10.13.1.0
 	[[ $output == *'another copy may have the address'* ]]
 	lacks a $ip
 }
