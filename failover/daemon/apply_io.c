@@ -201,6 +201,12 @@ int apply_adoption_check(struct change *change)
 		return err_set(&change->err, RC_STATE, next,
 			       "package %s: the file with which it was started cannot be read",
 			       logged->name);
+	/* S5: a failover copy would pass for an unpromoted one. */
+	if (started.type != logged->type)
+		return err_set(
+			&change->err, RC_STATE, next,
+			"package %s: was started from an old file, with another package_type",
+			logged->name);
 	if (it || (started.waits_for_all && !logged->waits_for_all))
 		return err_set(&change->err, RC_STATE, next,
 			       "package %s: was started from an old file, and uses %s as the "

@@ -508,6 +508,15 @@ glass_unheard() {
 	[[ $status == 1 && $output == *'uses takeover_proof'* ]]
 }
 
+@test "S5: nor one of another type" {
+	package db 'auto_run no'
+	sed '1a package_type multi_node' db.conf | on a "$HOLDFAST_BUILD/tests/keeper_ask" start db running by_hand=1
+	eventually started 'db a'
+	run on a holdfast package give-back db
+	on a holdfast package give-back --stop db
+	[[ $status == 1 && $output == *'another package_type'* ]]
+}
+
 @test "S5: nothing starts beside a copy that runs by hand from a file that the log lacks" {
 	package db 'auto_run no'
 	op a halt
