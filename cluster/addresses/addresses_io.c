@@ -206,11 +206,15 @@ static int is_last_to_stop(const struct clusterd *daemon)
 	return daemon->lease.stop != NULL;
 }
 
-static void renewal_take(const struct question *question)
+static void renewal_take(struct question *question)
 {
-	if (member_is_true(question->call->request, "asks"))
-		floating_accept(part.round.home, &question->ip);
-	held_load(&question->ip);
+	struct err err;
+
+	if (member_is_true(question->call->request, "asks") &&
+	    floating_accept(part.round.home, &question->ip, &err))
+		clusterd_call_end(&question->call, NULL, &err);
+	else
+		held_load(&question->ip);
 }
 
 static void round_begin(uv_timer_t *timer)

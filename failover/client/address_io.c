@@ -217,7 +217,7 @@ static int clusterd_tell(const struct ip *ip, int asks, mono_t deadline, struct 
 				     deadline, NULL, NULL, &answer, err);
 		/* One of an earlier version finds it at the next call. */
 		if (rc == 0 && asks && !member_is_true(answer, "accepts"))
-			floating_accept(home(), ip);
+			rc = floating_accept(home(), ip, err);
 		rc = rc ? rc : member_is_true(answer, "held");
 		json_decref(answer);
 		rpc_client_close(client);

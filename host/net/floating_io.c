@@ -193,11 +193,13 @@ int floating_ask(const char *home, const struct floating *it, struct err *err)
 	return 0;
 }
 
-void floating_accept(const char *home, const struct ip *ip)
+int floating_accept(const char *home, const struct ip *ip, struct err *err)
 {
 	char path[PATH_MAX];
 
-	rename(asked_path(path, home, ip), ADDRESS_PATH(home, IP_TEXT(ip)));
+	if (rename(asked_path(path, home, ip), ADDRESS_PATH(home, IP_TEXT(ip))) && errno != ENOENT)
+		return file_failed(path, err);
+	return 0;
 }
 
 int floating_load(const char *home, const struct ip *ip, struct floating *it)

@@ -57,7 +57,7 @@ int floating_remove(const struct floating *it, enum floating_side side, struct e
 
 /* S5: a client may be killed while he waits for a lease. So his file counts only once clusterd has accepted it. */
 int floating_ask(const char *home, const struct floating *it, struct err *err);
-void floating_accept(const char *home, const struct ip *ip);
+int floating_accept(const char *home, const struct ip *ip, struct err *err);
 
 /* RC_STATE: there is none, and *it is as it was. */
 int floating_load(const char *home, const struct ip *ip, struct floating *it);

@@ -204,3 +204,12 @@ leads() { echo >"lead.$1"; }
 	has a 10.13.1.51
 	lacks a $ip
 }
+
+@test "S1: a file that clusterd cannot accept fails the command with its cause" {
+	cluster 2
+	on a cmmodnet -a -i 10.13.1.51 10.13.1.0
+	mkdir "$(compgen -G "$NODES/a/run/*.addresses")/$ip"
+	run -1 on a cmmodnet -a -i $ip 10.13.1.0
+	[[ $output == *'Is a directory'* ]]
+	lacks a $ip
+}
