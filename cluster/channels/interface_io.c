@@ -22,7 +22,17 @@ enum {
 	READS_IN_A_TICK = 256,
 };
 
-enum verdict { UNTOLD, WORKS, NO_DEVICE, NO_CARRIER, DISABLED, NO_ANSWER, PEERS_GONE, CANNOT_TELL };
+enum verdict {
+	UNTOLD,
+	WORKS,
+	NO_DEVICE,
+	NO_CARRIER,
+	DISABLED,
+	NO_ANSWER,
+	PEERS_GONE,
+	CANNOT_POLL,
+	CANNOT_TELL
+};
 
 static const struct {
 	const char *state, *why;
@@ -35,6 +45,8 @@ static const struct {
 	[NO_ANSWER] = { "down",
 			"reaches no peer and no polling target: the fault is on this side" },
 	[PEERS_GONE] = { "up", "reaches a polling target but no peer: the fault is on their side" },
+	[CANNOT_POLL] = { "unknown",
+			  "has no socket to poll its targets: restart clusterd, with CAP_NET_RAW" },
 	[CANNOT_TELL] = { "unknown",
 			  "hears no peer; a POLLING_TARGET would tell on which side the fault is" },
 };
@@ -44,6 +56,7 @@ struct interface {
 	union ip_address address;
 	char name[IFNAMSIZ]; /* "": not known */
 	int fd;		     /* for ICMP; -1: it polls no target */
+	int has_targets;
 	enum verdict verdict;
 };
 
@@ -128,6 +141,8 @@ static enum verdict judge(const struct clusterd *daemon, const struct interface 
 	for (unsigned n = 1; expects_peers && n <= CLUSTER_NODES_MAX; n++)
 		if (daemon->node.channels[n].channels[channel].state != CHANNEL_DOWN)
 			return WORKS;
+	if (it->fd < 0 && it->has_targets)
+		return CANNOT_POLL;
 	if (it->fd < 0)
 		return expects_peers ? CANNOT_TELL : WORKS;
 	FOR_EACH_TARGET (target, it) {
@@ -197,7 +212,7 @@ enum interface_reach interface_reach(const char *name)
 	for (unsigned i = 0; i < polling.count; i++) {
 		const struct interface *it = &polling.interfaces[i];
 
-		if (it->fd < 0 || strcmp(it->name, name) != 0)
+		if (!it->has_targets || strcmp(it->name, name) != 0)
 			continue;
 		if (it->verdict == NO_ANSWER)
 			return INTERFACE_UNANSWERED;
@@ -287,6 +302,7 @@ static void target_add(struct target *target, const struct cluster_target *conf)
 	*target = (struct target){ .through = it, .address = ip_address_of(conf->ip, 0) };
 	if (!it || it->fd >= 0)
 		return;
+	it->has_targets = 1;
 	it->fd = socket(it->address.any.sa_family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
 			is_v6(&it->address) ? (int)IPPROTO_ICMPV6 : (int)IPPROTO_ICMP);
 	if (it->fd < 0) {

@@ -13,11 +13,11 @@
 #include "failover/daemon/packaged.h"
 #include "host/file.h"
 
-enum { VALUES_BYTES_MAX = 48 * 1024, VALUE_BYTES_MAX = 600, BOOT_DIGITS = 8 };
+enum { VALUES_BYTES_MAX = 48 * 1024, VALUE_BYTES_MAX = 600, BOOT_DIGITS = 8, DOUBT_RESTS = 4 };
 
 static struct {
 	json_t *up;	    /* by name */
-	json_t *is_told;    /* by name: `up` is from the last answer */
+	json_t *untold_ns;  /* by name: since when no answer has told of it */
 	json_t *changed_ns; /* by name: when it last went down, or came back */
 	json_t *unrest_ns; /* by name: the first change of those that have followed each other without a rest */
 	json_t *asked; /* names; NULL: no question is open */
@@ -406,6 +406,19 @@ static void subnet_changed(const char *name)
 	json_object_set_new(subnets.changed_ns, name, json_integer(clock_now().ns));
 }
 
+static int subnet_is_untold(const char *name)
+{
+	return json_object_get(subnets.untold_ns, name) != NULL;
+}
+
+/* A doubt holds up all moves to this node. So it ends, well after the polls that settle it; then a start lacks the subnet. */
+static int subnet_is_in_doubt(const char *name)
+{
+	const mono_t since = { member_number(subnets.untold_ns, name) };
+
+	return subnet_is_untold(name) && !turn_is_due(mono_add_ms(since, DOUBT_RESTS * rest_ms()));
+}
+
 /* Without an answer a subnet stays as it was. */
 static void subnets_answered(void *context, const json_t *answer, const struct err *err)
 {
@@ -420,10 +433,12 @@ static void subnets_answered(void *context, const json_t *answer, const struct e
 		json_t *is = is_told ? told : was;
 
 		packaged.has_changed |= !json_equal(is, was) ||
-					is_told != member_is_true(subnets.is_told,
-								  json_string_value(name));
-		json_object_set_new(subnets.is_told, json_string_value(name),
-				    json_boolean(is_told));
+					is_told == subnet_is_untold(json_string_value(name));
+		if (is_told)
+			json_object_del(subnets.untold_ns, json_string_value(name));
+		else if (!subnet_is_untold(json_string_value(name)))
+			json_object_set_new(subnets.untold_ns, json_string_value(name),
+					    json_integer(clock_now().ns));
 		if (json_is_boolean(was) && !json_equal(is, was))
 			subnet_changed(json_string_value(name));
 		json_object_set(subnets.up, json_string_value(name), is ?: json_null());
@@ -456,7 +471,7 @@ int subnets_settle(void)
 
 	if (!subnets.up) {
 		subnets.up = json_object();
-		subnets.is_told = json_object();
+		subnets.untold_ns = json_object();
 		subnets.changed_ns = json_object();
 		subnets.unrest_ns = json_object();
 	}
@@ -484,7 +499,7 @@ int subnets_are_in_doubt(unsigned p)
 	const struct package *package = packaged.world.packages[p];
 
 	for (unsigned s = 0; s < package->subnets_count; s++)
-		if (!member_is_true(subnets.is_told, package->subnets[s]))
+		if (subnet_is_in_doubt(package->subnets[s]))
 			return 1;
 	/* This node may have joined because the switch is back, before the owner has noticed that. */
 	FOR_EACH_NAMED_NODE (n) {
@@ -524,8 +539,10 @@ int value_fact(const struct package *package, struct turn_fact *fact)
 
 		if (is_changing ? fact->state == COPY_HALTED : is_down)
 			fact->lacks = FAILURE_NETWORK;
-		if (fact->state == COPY_HALTED && !member_is_true(subnets.is_told, name))
+		if (fact->state == COPY_HALTED && subnet_is_in_doubt(name))
 			fact->must_rest = 1;
+		else if (fact->state == COPY_HALTED && subnet_is_untold(name))
+			fact->lacks = FAILURE_NETWORK;
 		are_all_up &= !flaps && member_is_true(subnets.up, name);
 		is_any_changing |= is_changing;
 	}

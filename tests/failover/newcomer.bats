@@ -62,3 +62,19 @@ returns_without() {
 
 @test "and only when its node has the lock disk" { returns_without lock a b c; }
 @test "and its guarded disk" { returns_without data a c; }
+
+@test "a node that cannot poll lacks the subnet in the end, and takes other packages" {
+	cluster 2 --packages "${POLLED[@]}"
+	package db 'monitored_subnet 10.13.1.0'
+	package web
+	runs_on a db
+	runs_on a web
+	nodes cut a b 1
+	nodes stop b clusterd
+	on b setsid -f setpriv --bounding-set -net_raw clusterd &>/dev/null 3>&-
+	await b '.interfaces[0].why | test("no socket")'
+	eventually on b cmrunnode
+	eventually lacks b network
+	on a holdfast package move web b
+	runs_on a db
+}
