@@ -14,7 +14,8 @@ static int is_warned; /* with -f, that members lose their quorum */
 int halt_detaches;
 
 const struct option_row halt_options[] = {
-	{ "force", 'f', NULL, "also stop what runs there", .flag = &is_forced },
+	{ "force", 'f', NULL, "also stop what runs there, unless detached or by hand",
+	  .flag = &is_forced },
 	{ "detach", 'd', NULL, "leave the packages running, without the cluster",
 	  .flag = &halt_detaches },
 	{ .rows = cm_change_options },

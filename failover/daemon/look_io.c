@@ -272,6 +272,7 @@ static void plan_run(struct rpc_call *call)
 	const struct plan *plan;
 	json_t *answer;
 	struct err err;
+	const int lost = look_nodes(call->request, "lose", &err);
 
 	world = packaged.world;
 	if (world_suppose(&world, call->request, &err)) {
@@ -281,12 +282,14 @@ static void plan_run(struct rpc_call *call)
 	answer = json_pack("{s:[], s:{}}", "stranded", "reasons");
 	plan = look_plan(&world);
 	FOR_EACH_PACKAGE (p, &world) {
-		int runs = 0;
+		/* Nothing takes over a detached copy. */
+		const int gone = mirror_detached(&world.states[p]) & lost;
+		int runs = gone;
 
 		FOR_EACH_NAMED_NODE (n)
 			runs |= copy_state_of(p, n) >= COPY_STARTING &&
 				copy_state_of(p, n) <= COPY_DEMOTING;
-		if (!from && runs && !plan->targets[p])
+		if (!from && runs && !(plan->targets[p] & ~gone))
 			stranded_add(&world, plan, p, answer);
 	}
 	look_steps(&world, from, answer);

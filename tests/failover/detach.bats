@@ -41,6 +41,7 @@ detach_hangs() {
 	on b holdfast package add --timeout 60 web --node a --node b -- sleep 1000
 	run -1 on b holdfast package move web a
 	[[ $output == *'a is detaching'* ]]
+	[[ $(on b holdfast package plan --lose a) == *'db would run nowhere'* ]]
 	on a holdfast package attach
 	on b holdfast package move web a
 }
