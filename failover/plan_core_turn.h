@@ -35,7 +35,7 @@ struct turn_fact {
 	uint8_t wants_cycle; /* an agent or a unit of it restarts once its dependants have stopped */
 	uint8_t is_forgiven; /* failure_window has passed */
 	uint8_t is_overdue;  /* successor_halt_timeout has passed */
-	uint8_t must_rest; /* it has just failed here, got no lease, a subnet is unknown, or systemd reloads */
+	uint8_t must_rest; /* it neither starts nor is attached now; after a failure here, for example */
 	uint8_t lacks, can_promote, is_role_unsure, is_cycling; /* as in struct copy */
 	uint8_t is_lack_old; /* it was found so after maintenance, a detach or a new file, and nothing has failed */
 	int32_t promotion;

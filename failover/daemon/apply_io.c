@@ -3,6 +3,7 @@
  * apply_io.c - files of packages go into the log, or out of it; see packaged.h.
  */
 #include "base/crc32c.h"
+#include "failover/client/copy_text_io.h"
 #include "failover/client/device_name_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
@@ -185,6 +186,38 @@ static int handover_check(struct change *change, unsigned p)
 	return 0;
 }
 
+/* What a copy has that the file in the log lacks; NULL: nothing. S5: a failover copy would pass for an unpromoted one. */
+static const char *misfit_of(const struct package *started, const struct package *logged)
+{
+	const struct resource *it = first_unnamed(started, logged);
+
+	if (started->type != logged->type)
+		return "another package_type";
+	if (it)
+		return it->name;
+	return started->waits_for_all && !logged->waits_for_all ? "takeover_proof" : NULL;
+}
+
+const char *apply_misfit(const struct package *logged)
+{
+	static struct package started;
+	static struct cluster_conf then;
+	char *text = keeper_text(logged->name);
+	const char *misfit = NULL;
+	struct err ignored;
+
+	if (text && package_read(&started, "", text, strlen(text), &ignored) == 0) {
+		then = *packaged.world.conf;
+		copy_text_guards_take(text, logged->name, &then);
+		misfit = package_lock_sum(&started, &then) !=
+					 package_lock_sum(&started, packaged.world.conf)
+				 ? "other guarded disks"
+				 : misfit_of(&started, logged);
+	}
+	free(text);
+	return misfit;
+}
+
 int apply_adoption_check(struct change *change)
 {
 	static struct package started;
@@ -192,7 +225,7 @@ int apply_adoption_check(struct change *change)
 	char *text = keeper_text(logged->name), next[sizeof change->err.next];
 	const int is_read = text &&
 			    package_read(&started, "", text, strlen(text), &change->err) == 0;
-	const struct resource *it = is_read ? first_unnamed(&started, logged) : NULL;
+	const char *misfit = is_read ? misfit_of(&started, logged) : NULL;
 
 	free(text);
 	snprintf(next, sizeof next, "holdfast package give-back --stop %s, and then start it",
@@ -201,17 +234,11 @@ int apply_adoption_check(struct change *change)
 		return err_set(&change->err, RC_STATE, next,
 			       "package %s: the file with which it was started cannot be read",
 			       logged->name);
-	/* S5: a failover copy would pass for an unpromoted one. */
-	if (started.type != logged->type)
-		return err_set(
-			&change->err, RC_STATE, next,
-			"package %s: was started from an old file, with another package_type",
-			logged->name);
-	if (it || (started.waits_for_all && !logged->waits_for_all))
+	if (misfit)
 		return err_set(&change->err, RC_STATE, next,
 			       "package %s: was started from an old file, and uses %s as the "
 			       "cluster's file does not",
-			       logged->name, it ? it->name : "takeover_proof");
+			       logged->name, misfit);
 	if (machine_local(logged->name)->order.lock_sum !=
 	    package_lock_sum(&started, packaged.world.conf))
 		return err_set(&change->err, RC_STATE, next,

@@ -2,7 +2,7 @@
  *
  * detach_io.c - a live detach of this node's packages: the request, and its answer once none rests on the lease.
  *
- * Callers: the ops "package-detach" and "package-attach", and machine_io.c. The turns detach the packages one by one.
+ * Callers: the ops "package-detach" and "package-attach", machine_io.c and turn_io.c. The turns detach the packages one by one.
  * A file beside the socket keeps the wish for the next packaged of this membership.
  */
 #include <errno.h>
@@ -143,6 +143,27 @@ void detach_settle(const struct local *resting)
 		rpc_call_ok(detaching.call, detached_list());
 	}
 	detaching.call = NULL;
+}
+
+/* S5: a log from a backup may have an older file. The proofs for an attached copy would go by that. */
+void detach_fact(unsigned p, struct turn_fact *fact)
+{
+	const struct package *package = packaged.world.packages[p];
+	struct local *local = machine_local(package->name);
+	const int is_due_back = fact->state == COPY_DETACHED && !fact->is_by_hand &&
+				!detach_is_wanted();
+	const char *misfit = is_due_back ? apply_misfit(package) : NULL;
+	char why[DAEMON_TEXT_BYTES];
+
+	if (misfit && !local->is_misfit) {
+		snprintf(why, sizeof why,
+			 "it uses %.100s, unlike the cluster's file; apply its own file, or there: "
+			 "holdfast package give-back --stop %s",
+			 misfit, local->name);
+		machine_tell(local, DAEMON_FAULT, "stays detached", why);
+	}
+	local->is_misfit = misfit != NULL;
+	fact->must_rest |= local->is_misfit;
 }
 
 void detach_begin(void)

@@ -139,6 +139,7 @@ struct local {
 	mono_t missed_since, halting_since; /* the two steps of disk_loss_io.c; 0: not begun */
 	uv_work_t killing;
 	int is_killed;
+	int is_misfit;	       /* it stays detached, and that was told */
 	int lacks_order;       /* none was ever read, and `order` stands in for it */
 	int owes_order;	       /* its file lacks the halt at the end of the lease */
 	unsigned revivals;     /* in quick succession */
@@ -207,6 +208,7 @@ void detach_begin(void);
 /* `resting`: a package that still rests on the lease; NULL: none. */
 void detach_settle(const struct local *resting);
 int detach_is_wanted(void);
+void detach_fact(unsigned p, struct turn_fact *fact);
 void detach_run(struct rpc_call *call);
 void detach_undo_run(struct rpc_call *call);
 
@@ -334,6 +336,9 @@ int delete_work_out(struct change *change);
 
 /* Does the file in the log name all that this node's copy uses? */
 int apply_adoption_check(struct change *change);
+
+/* What this node's copy is known to use, and the log's files lack; NULL: nothing. Valid until the next call. */
+const char *apply_misfit(const struct package *logged);
 
 /* ---- removed_io.c ---- */
 

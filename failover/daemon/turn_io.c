@@ -306,6 +306,7 @@ static void turn_take(void)
 
 		machine_fact(p, &turn.facts[p]);
 		hands_fact(p, &turn.facts[p]);
+		detach_fact(p, &turn.facts[p]);
 		disk_loss_fact(p, &turn.facts[p]);
 		is_sound = value_fact(packaged.world.packages[p], &turn.facts[p]);
 		if (packaged.world.packages[p]->node_fails_fast)

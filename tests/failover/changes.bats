@@ -517,6 +517,22 @@ glass_unheard() {
 	[[ $status == 1 && $output == *'another package_type'* ]]
 }
 
+# Its own file stands for one that a log from a backup has lost.
+@test "S5: a copy is attached only when the file in the log names all that it uses" {
+	package db
+	runs_on a db
+	op a package-detach
+	sed -i '1a takeover_proof all' "$NODES/a/run/packages/db/text"
+	op a package-attach
+	eventually has_said 'db stays detached on a: it uses takeover_proof'
+	package web
+	runs_on a web
+	package_is b db '.state == "detached"'
+	package db 'takeover_proof all'
+	runs_on a db
+	started 'db a,web a'
+}
+
 @test "S5: nothing starts beside a copy that runs by hand from a file that the log lacks" {
 	package db 'auto_run no'
 	op a halt

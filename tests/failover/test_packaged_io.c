@@ -162,6 +162,12 @@ int spares_take_over(void)
 	return take_over_result;
 }
 
+const char *apply_misfit(const struct package *logged)
+{
+	(void)logged;
+	return NULL;
+}
+
 /* It refuses, so that no keeper is started. */
 int alias_start_check(unsigned p, struct err *err)
 {
