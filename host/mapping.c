@@ -5,7 +5,9 @@
 #include "host/mapping.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <linux/dm-ioctl.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -30,20 +32,56 @@ int mapping_is_suspended(const char *number)
 	return flag[0] == '1';
 }
 
-/* Returns whether it has worked. Then `request` has the answer. */
-static int command_give(unsigned long command, const char *name, struct dm_ioctl *request)
+/* Returns whether it has worked. Then `request` has the answer, in `bytes` at most. */
+static int command_exchange(unsigned long command, const char *name, struct dm_ioctl *request,
+			    uint32_t bytes)
 {
 	const int fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
 	int failed;
 
 	if (fd < 0)
 		return 0;
-	*request = (struct dm_ioctl){ .version = { DM_VERSION_MAJOR, 0, 0 },
-				      .data_size = sizeof *request };
+	*request = (struct dm_ioctl){ .version = { DM_VERSION_MAJOR, 0, 0 }, .data_size = bytes };
 	snprintf(request->name, sizeof request->name, "%s", name);
 	failed = ioctl(fd, command, request);
 	close(fd);
 	return !failed;
+}
+
+static int command_give(unsigned long command, const char *name, struct dm_ioctl *request)
+{
+	return command_exchange(command, name, request, sizeof *request);
+}
+
+static int is_raid(const char *number)
+{
+	char pattern[96], name[DM_NAME_LEN + 2];
+	glob_t parts = { 0 };
+	int is_so = 0;
+
+	snprintf(pattern, sizeof pattern, "/sys/dev/block/%s/slaves/*/dm/name", number);
+	glob(pattern, 0, NULL, &parts);
+	for (size_t i = 0; i < parts.gl_pathc; i++)
+		is_so |= file_read(parts.gl_pathv[i], name, sizeof name) > 0 &&
+			 strstr(name, "_rmeta_");
+	globfree(&parts);
+	return is_so;
+}
+
+/* "raid1 2 AD ...": the kernel's admin-guide/device-mapper/dm-raid.rst. No other target is asked, for a thin pool would write. */
+int mapping_has_dead_part(const char *number)
+{
+	struct {
+		struct dm_ioctl head;
+		struct dm_target_spec target;
+		char status[512];
+	} answer = { 0 };
+	char name[DM_NAME_LEN], health[256];
+
+	attribute_read(number, "name", name, sizeof name);
+	return is_raid(number) &&
+	       command_exchange(DM_TABLE_STATUS, name, &answer.head, sizeof answer - 1) &&
+	       sscanf(answer.status, "raid%*s %*s %255s", health) == 1 && strpbrk(health, "D-");
 }
 
 /* Without DM_SUSPEND_FLAG, DM_DEV_SUSPEND resumes. */

@@ -158,6 +158,8 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 						  member_text(package, "name"));
 		const char *stray = member_text(json_object_get(here, "strays"),
 						member_text(package, "name"));
+		const char *group = member_text(json_object_get(here, "unmirrored"),
+						member_text(package, "name"));
 		const json_int_t restarts = member_number(json_object_get(here, "restarts"),
 							  member_text(package, "name"));
 		const char *doing = json_string_value(json_object_get(
@@ -179,6 +181,12 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 				    "it had a restart on %s within the last hour (%lld since its "
 				    "start)",
 				    node, restarts);
+		if (group[0])
+			survey_find(survey, SURVEY_DEGRADED,
+				    "while a disk is missing, it cannot start again on any node",
+				    "see lvs -a there; lvchange --refresh if the disk is back, "
+				    "else lvconvert --repair and vgreduce --removemissing",
+				    "a mirror in its volume group %s is broken on %s", group, node);
 		if (stray[0])
 			survey_find(survey, SURVEY_DEGRADED, "two nodes may write its data",
 				    "end that now, and keep it from coming back at the boot",

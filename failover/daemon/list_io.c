@@ -2,6 +2,7 @@
  *
  * list_io.c - the ops that tell where packages run, and how; see packaged.h and docs/packaged-protocol.md.
  */
+#include <glob.h>
 #include <sys/param.h>
 
 #include "base/text.h"
@@ -11,6 +12,7 @@
 #include "failover/client/permit_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/address.h"
+#include "host/mapping.h"
 #include "host/mounted.h"
 
 /* Of a package's copies, the one with the highest rank speaks for it. */
@@ -353,6 +355,45 @@ static json_t *unlinked_make(size_t most)
 	return unlinked;
 }
 
+static void mirror_look(const char *number, void *is_broken)
+{
+	*(int *)is_broken |= mapping_has_dead_part(number);
+}
+
+static int has_broken_mirror(const char *group)
+{
+	char pattern[PATH_MAX], number[DEVICE_NUMBER_BYTES];
+	glob_t volumes = { 0 };
+	int is_broken = 0;
+
+	snprintf(pattern, sizeof pattern, "/dev/%s/*", group);
+	glob(pattern, 0, NULL, &volumes);
+	for (size_t i = 0; i < volumes.gl_pathc; i++)
+		if (device_name_number(volumes.gl_pathv[i], number))
+			device_stack_each(number, mirror_look, &is_broken);
+	globfree(&volumes);
+	return is_broken;
+}
+
+static json_t *unmirrored_make(size_t most)
+{
+	json_t *groups = json_object();
+
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		const struct package *package = packaged.world.packages[p];
+
+		for (unsigned r = 0;
+		     copy_state_of(p, packaged.self) && r < package->resources_count; r++) {
+			const struct resource_use use = resource_use(&package->resources[r]);
+
+			if (use.group && json_object_size(groups) < most &&
+			    has_broken_mirror(use.group))
+				json_object_set_new(groups, package->name, json_string(use.group));
+		}
+	}
+	return groups;
+}
+
 static json_t *full_find(void)
 {
 	char state[PATH_MAX];
@@ -393,9 +434,11 @@ void list_troubles_run(struct rpc_call *call)
 	for (const struct local *local = machine_locals(); local; local = local->next)
 		if (machine_is_unkept(local) && json_array_size(unkept) < NAMED_MAX)
 			json_array_append_new(unkept, json_string(local->name));
-	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s*, s:o*}", "outlasted",
-				    crashes_list(NAMED_MAX), "halted_services", halted, "unlinked",
-				    unlinked_make(NAMED_MAX), "restarts", restarts, "restarting",
-				    restarting, "unkept", unkept, "strays", strays_make(NAMED_MAX),
-				    "unwritten", turn_unwritten(), "full", full_find()));
+	rpc_call_ok(call,
+		    json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s*, s:o*}", "outlasted",
+			      crashes_list(NAMED_MAX), "halted_services", halted, "unlinked",
+			      unlinked_make(NAMED_MAX), "restarts", restarts, "restarting",
+			      restarting, "unkept", unkept, "strays", strays_make(NAMED_MAX),
+			      "unmirrored", unmirrored_make(NAMED_MAX), "unwritten",
+			      turn_unwritten(), "full", full_find()));
 }
