@@ -2,6 +2,7 @@
  *
  * mounts.c - finds the mounts of a device in all namespaces, and unmounts them; see mounts.h.
  */
+#include "host/file.h"
 #include "host/mounts_parts.h"
 
 #include <ctype.h>
@@ -239,12 +240,26 @@ static int is_on(const struct mounts *mounts, const char *fdinfo)
 	return strcmp(found, mounts->number) == 0;
 }
 
+/* The link of a descriptor has its permissions. Who takes lockd's name gains nothing but a stop that fails. */
+static int only_watches(pid_t pid, const char *fdinfo)
+{
+	char path[64], name[32];
+	struct stat link;
+
+	snprintf(path, sizeof path, "/proc/%d/fd%s", (int)pid, strrchr(fdinfo, '/'));
+	if (lstat(path, &link) || !(link.st_mode & S_IWUSR))
+		return 1;
+	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
+	return file_read(path, name, sizeof name) <= 0 || strcmp(name, "lockd\n") == 0;
+}
+
 int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo)
 {
 	const struct mount *mount = mount_find(mounts, mount_id_read(AT_FDCWD, fdinfo));
 
 	if (mounts->detached)
-		return is_on(mounts, fdinfo);
+		return is_on(mounts, fdinfo) &&
+		       !(mounts->spares_watchers && only_watches(pid, fdinfo));
 	return mount && (is_still_there(mounts, mount, mount->space.pid) ||
 			 is_still_there(mounts, mount, pid));
 }
@@ -590,4 +605,13 @@ void mounts_openers_end(const char *number, const char *node, int signal)
 {
 	mounts_users_end(&(struct mounts){ .number = number, .detached = node, .is_node = 1 },
 			 signal, MOUNTS_OPEN);
+}
+
+void mounts_writers_end(const char *number, const char *node, int signal)
+{
+	const struct mounts it = {
+		.number = number, .detached = node, .is_node = 1, .spares_watchers = 1
+	};
+
+	mounts_users_end(&it, signal, MOUNTS_OPEN);
 }

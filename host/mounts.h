@@ -58,6 +58,9 @@ void mounts_detached_end(const char *number, const char *point, int signal,
 /* Signal who has the block device itself open. Not for a disk, which lockd has open too. `node` is for messages. */
 void mounts_openers_end(const char *number, const char *node, int signal);
 
+/* The same for any device: it spares lockd, and those who only read, such as multipathd. */
+void mounts_writers_end(const char *number, const char *node, int signal);
+
 /* Before giving up: wait for those searches, 20 s at most. Returns whether there was one. */
 int mounts_searches_await(void);
 

@@ -109,16 +109,16 @@ void keep_stop(struct keeper_core *core, unsigned item)
 		it->until = hurried(core, it->until);
 }
 
-/* An unmount thaws, and that may have let their processes end. Others would need the mount for their stop. */
-static void services_retry(struct keeper_core *core, unsigned stopped)
+/* After the last resource of the kind `below`, those `above` that are stuck get one more try, if there is time. */
+static void above_retry(struct keeper_core *core, unsigned stopped, enum resource_kind below,
+			enum resource_kind above)
 {
-	/* Once, after the last unmount, and only if there is time. */
-	if (!stopped || keep_kind(core, stopped) != RESOURCE_FILE_SYSTEM ||
-	    (stopped > 1 && keep_kind(core, stopped - 1) == RESOURCE_FILE_SYSTEM) ||
+	if (!stopped || keep_kind(core, stopped) != below ||
+	    (stopped > 1 && keep_kind(core, stopped - 1) == below) ||
 	    !mono_is_never(core->order.stop_by))
 		return;
 	for (unsigned i = 1; i <= core->count; i++)
-		if (keep_kind(core, i) == RESOURCE_SERVICE && core->items[i].rung == RUNG_STUCK)
+		if (keep_kind(core, i) == above && core->items[i].rung == RUNG_STUCK)
 			core->items[i].rung = RUNG_KILL_AGAIN;
 }
 
@@ -143,7 +143,9 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		it->excused_until = (mono_t){ 0 };
 		it->is_refused = item == 0;
 		keep_check_before(core, item);
-		services_retry(core, item);
+		/* An unmount thaws, and that may let a service end. Others would need the mount for their stop. */
+		above_retry(core, item, RESOURCE_FILE_SYSTEM, RESOURCE_SERVICE);
+		above_retry(core, item, RESOURCE_VOLUMES, RESOURCE_FILE_SYSTEM);
 		return;
 	}
 	if (outcome == OUTCOME_NOT_UNDONE) {

@@ -219,6 +219,9 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 		if (!mounts_end(taken_number_shown(taken), NULL, signal, search) && signal) {
 			mounts_end("", &overlays, signal, search);
 			mounts_detached_end(taken->number, taken->point, signal, search);
+			/* An admin's fsck claims the device. A daemon of FUSE still writes its cache. */
+			if (taken->fuse == NO_FUSE)
+				mounts_writers_end(taken->number, taken->source, signal);
 		}
 		return 1;
 	}

@@ -100,3 +100,20 @@ kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print
 	noted 'is in use on this node'
 	run ! grep 'is running' db.log
 }
+
+@test "a stop ends the admin's fsck, and neither lockd nor a reader" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	db_add
+	runs_on a
+	on a holdfast package maintain db
+	eventually on a sh -c 'fuser -km /run/db; umount /run/db'
+	on a sh -c 'exec sleep 901 </dev/shared/db' &>/dev/null 3>&- &
+	# Nobody reads its output. So it lasts, as on a large disk.
+	on a sh -c '{ head -c 65536 /dev/zero; e2fsck -fy /dev/shared/db; } | sleep 900' &>/dev/null 3>&- &
+	eventually on a sh -c 'ls -l /proc/$(pidof e2fsck)/fd | grep shared/db'
+	must a package-set '"name":"db","maintenance":false'
+	runs_on b
+	grep '(e2fsck) uses' db.log
+	on a pgrep -xf 'sleep 901'
+	run ! grep -E 'lockd has ended|did not stop in order' "$NODES/log"
+}

@@ -545,6 +545,19 @@ static void an_unmount_has_time_for_as_long_as_its_disk_writes(void **state)
 	THEN(after(10000), "cancel1");
 }
 
+static void a_stuck_unmount_is_tried_again_when_its_group_has_stopped(void **state)
+{
+	(void)state;
+	running("vg v\n" DISK, 1);
+	THEN(tell(COPY_HALTED, 0), "stop2 [halting]");
+	for (int i = 0; i < 3; i++)
+		ends(2, OUTCOME_FAILED);
+	THEN(ends(2, OUTCOME_FAILED), "stop1");
+	THEN(DONE(1), "kill2");
+	THEN(DONE(2), "clear0");
+	THEN(DONE(0), "release");
+}
+
 static void haste_is_no_failure(void **state)
 {
 	(void)state;
@@ -990,6 +1003,7 @@ int main(void)
 		cmocka_unit_test(an_agent_that_has_never_worked_blocks_only_by_its_processes),
 		cmocka_unit_test(a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all),
 		cmocka_unit_test(an_unmount_has_time_for_as_long_as_its_disk_writes),
+		cmocka_unit_test(a_stuck_unmount_is_tried_again_when_its_group_has_stopped),
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
 		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),
