@@ -201,7 +201,7 @@ static void lapses_look(struct keep_event *event)
 	}
 }
 
-/* Has the disk of a file system that is being stopped written 1 MiB more? Less may be a heartbeat, as of ext4's mmp. */
+/* Has a file system or a volume group that is being stopped written 1 MiB more? Less may be a heartbeat, as of ext4's mmp. */
 static int has_written(unsigned item)
 {
 	enum { LEAST_SECTORS = 2048 };
@@ -210,11 +210,15 @@ static int has_written(unsigned item)
 	struct taken taken = { 0 };
 	uint64_t sectors;
 
-	if (resource->kind != RESOURCE_FILE_SYSTEM ||
-	    (core->items[item].call != CALL_STOP && core->items[item].call != CALL_KILL) ||
-	    !taken_read(keeper, resource, &taken) || !taken.number[0])
+	if (core->items[item].call != CALL_STOP && core->items[item].call != CALL_KILL)
 		return 0;
-	sectors = device_writes(taken.number);
+	if (resource->kind == RESOURCE_VOLUMES)
+		sectors = volumes_writes(keeper, resource);
+	else if (resource->kind == RESOURCE_FILE_SYSTEM && taken_read(keeper, resource, &taken) &&
+		 taken.number[0])
+		sectors = device_writes(taken.number);
+	else
+		return 0;
 	if (sectors - seen[item] < LEAST_SECTORS)
 		return 0;
 	seen[item] = sectors;

@@ -168,6 +168,9 @@ const struct resource *volumes_of(const struct keeper *keeper, const char *path)
 /* For an agent of LVM whose stop has failed: end what keeps its guarded volumes active. Others may be the machine's. */
 void volumes_agent_free(const struct keeper *keeper, const struct resource *agent);
 
+/* Sectors that were written to the active volumes of a group that the package has taken. It asks only sysfs. */
+uint64_t volumes_writes(const struct keeper *keeper, const struct resource *resource);
+
 /* Is that volume of the group active on this machine, or with NULL any? */
 int volumes_are_active(const char *group, const char *volume);
 

@@ -187,6 +187,26 @@ static int is_active(const struct choice *choice)
 	return volumes_any(choice, NULL, NULL);
 }
 
+/* The inner parts of a volume do not count: a mirror that is rebuilt writes there. */
+static int writes_add(const struct volume *it, const void *context)
+{
+	uint64_t *const *sum = context;
+
+	if (!device_is_below_another(it->number))
+		**sum += device_writes(it->number);
+	return 0;
+}
+
+uint64_t volumes_writes(const struct keeper *keeper, const struct resource *resource)
+{
+	uint64_t sectors = 0, *sum = &sectors;
+	struct choice choice;
+
+	if (choice_read(keeper, resource, &choice))
+		volumes_any(&choice, writes_add, &sum);
+	return sectors;
+}
+
 /* ---- asking LVM ---- */
 
 /* The devices that LVM may read. With none, or too many, it reads all. */
@@ -373,16 +393,16 @@ static unsigned needs_now(const struct keeper *keeper, const struct resource *re
 	return volumes_any(&choice, is_unguarded, keeper) ? PROVEN_PROCESSES : 0;
 }
 
-/* LVM's own refusal advises to remove that disk from the group. */
-static int handover_check(const struct resource *resource, const struct group_facts *facts,
-			  const char *id, struct err *err)
+/* S12: the half of a mirror that is left may be stale, and only the other half knows. */
+static int whole_check(const struct resource *resource, const struct group_facts *facts,
+		       struct err *err)
 {
-	if (!facts->lacks_disk || strcmp(id, facts->owner) == 0)
+	if (!facts->lacks_disk)
 		return 0;
 	return err_set(err, RC_CONFIG,
 		       "see pvs --foreign on each node, and let this one see that disk",
-		       "volume group %s: this node misses one of its disks, so LVM would "
-		       "not hand it over",
+		       "volume group %s: this node misses one of its disks, which may have the "
+		       "newest data",
 		       resource->name);
 }
 
@@ -393,18 +413,20 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 
 	if (own_id_read(resource, id, err) || group_read(keeper, resource, &facts, err))
 		return err->rc;
-	return handover_check(resource, &facts, id, err);
+	return whole_check(resource, &facts, err);
 }
 
 static int group_own(const struct resource *resource, const struct group_facts *facts,
 		     struct err *err)
 {
 	const char *name = group_name(resource), *scope = scope_option(&facts->scope);
-	char id[ID_BYTES], allowed[ID_BYTES + 32];
+	char id[ID_BYTES], allowed[ID_BYTES + 80];
 
-	if (own_id_read(resource, id, err) || handover_check(resource, facts, id, err))
+	if (own_id_read(resource, id, err) || whole_check(resource, facts, err))
 		return err->rc;
-	snprintf(allowed, sizeof allowed, "local/extra_system_ids=[\"%s\"]",
+	/* A full /etc must not fail a takeover. */
+	snprintf(allowed, sizeof allowed,
+		 "backup/archive=0 backup/backup=0 local/extra_system_ids=[\"%s\"]",
 		 facts->owner[0] ? facts->owner : id);
 	if (strcmp(id, facts->owner) != 0 &&
 	    keeper_run((const char *[]){ "lvm", "vgchange", "--yes", "--config", allowed,
@@ -425,7 +447,8 @@ static int group_own(const struct resource *resource, const struct group_facts *
 static int activation_set(const char *group, const char *option, const struct scope *scope,
 			  struct err *err)
 {
-	const char *argv[] = { "lvm", "vgchange", option, group, scope_option(scope), NULL };
+	const char *argv[] = { "lvm", "vgchange",	   option, "--activationmode=complete",
+			       group, scope_option(scope), NULL };
 	char count[2]; /* that line would be quoted as the reason of a failure */
 
 	return keeper_run(argv, count, sizeof count, err) ? err->rc : 0;
@@ -589,7 +612,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 			return err_set(err, RC_BUSY, "see lsblk for what uses it",
 				       "volume group %s: stays active%s%s", resource->name,
 				       *lvm.text ? ": " : "", lvm.text);
-		if (tries == 1)
+		if (tries == 0)
 			volumes_any(&choice, volume_unmount, keeper);
 		if (tries > 1)
 			volumes_any(&choice, volume_close, &signal);

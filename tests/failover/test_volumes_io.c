@@ -95,6 +95,12 @@ int device_is_below_another(const char *number)
 	return 0;
 }
 
+uint64_t device_writes(const char *number)
+{
+	(void)number;
+	return 0;
+}
+
 int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err)
 {
 	(void)keeper, (void)taken, (void)err;
@@ -280,7 +286,7 @@ static void lvm_reads_no_other_disk_unless_the_group_lacks_one(void **state)
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
 	assert_int_equal(scans + removals, 0);
 	report = "  a,0,[unknown],u1\n  a,0,/guarded,u1\n";
-	assert_int_equal(volumes_driver.validate(&nobody, &group, &err), 0);
+	assert_int_equal(volumes_driver.validate(&nobody, &group, &err), RC_CONFIG);
 	assert_int_equal(scans, 1);
 }
 
@@ -319,7 +325,7 @@ static void a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection
 	assert_int_equal(volumes_driver.needs_now(&nobody, &group), PROVEN_PROCESSES);
 }
 
-static void a_group_that_lacks_a_disk_is_valid_only_for_its_owner(void **state)
+static void a_group_that_lacks_a_disk_starts_nowhere(void **state)
 {
 	struct err err;
 
@@ -330,7 +336,7 @@ static void a_group_that_lacks_a_disk_is_valid_only_for_its_owner(void **state)
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
 	assert_false(has_old_hints);
 	report = "  a,0,[unknown],u1\n  a,0,/guarded,u1\n";
-	assert_int_equal(volumes_driver.validate(&nobody, &group, &err), 0);
+	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
 }
 
 static void a_mapping_that_cannot_be_read_proves_neither_start_nor_stop(void **state)
@@ -369,7 +375,7 @@ int main(void)
 		cmocka_unit_test(only_an_idle_group_stops_without_lvm),
 		cmocka_unit_test(
 			a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection),
-		cmocka_unit_test(a_group_that_lacks_a_disk_is_valid_only_for_its_owner),
+		cmocka_unit_test(a_group_that_lacks_a_disk_starts_nowhere),
 		cmocka_unit_test(a_mapping_that_cannot_be_read_proves_neither_start_nor_stop),
 		cmocka_unit_test(lvm_that_hangs_is_given_up),
 	};

@@ -110,6 +110,39 @@ def pathless(lab):
     retire(lab, pair, *pair.maps(2), "echo offline | tee slaves/*/device/state; multipathd disablequeueing map $(cat dm/name)")
 
 
+@case("status tells of a broken mirror, and only the admin starts on its stale half", bound=900, guests=2)
+def stale(lab):
+    pair = Stock(lab, [lab.lun(64), lab.lun(64)], lab.modules(["dm_raid", "raid1"]))
+    b = pair.b
+    pair.on_both("module raid1; module dm_raid")
+    run(b, "lvm vgcreate vg /dev/sda /dev/sdb && lvm lvcreate --type raid1 -L 16M -n rows vg && "
+           f"until dmsetup status vg-rows | grep ' AA '; do sleep 1; done && {FORMAT} && {ADD} -- /bin/work")
+    lab.check("mirror" not in run(b, "holdfast status; true"), "status is silent on a sound mirror")
+    run(b, """echo one >/srv/db/rows; sync; echo offline >/sys/block/sdb/device/state
+        echo two >>/srv/db/rows; sync; echo running >/sys/block/sdb/device/state""")
+    lab.check("mirror" in run(pair.a, "! holdfast status"), "and tells of a broken one")
+    run(b, "holdfast package stop db && echo 1 >/sys/block/sda/device/delete")
+    lab.check("newest data" in run(b, "holdfast package maintain db; ! holdfast package start db -n b 2>&1"), "its last node refuses it")
+    run(b, "lvm vgreduce --removemissing --force vg && holdfast package start db -n b")
+    lab.check(b.fetch("/srv/db/rows") == b"one\n", "the admin can go on with what is left")
+
+
+@case("a move waits while another volume writes its cache, and needs no room for LVM's archive", bound=900, guests=2)
+def flush(lab):
+    pair = Stock(lab, [lab.disk(512)], {})
+    a, b = pair.a, pair.b
+    run(b, f"""set -e; echo 80 >/proc/sys/vm/dirty_ratio; echo 70 >/proc/sys/vm/dirty_background_ratio
+        echo 16 >/sys/block/vdc/queue/max_sectors_kb; lvm vgcreate vg /dev/vdc; lvm lvcreate -L 16M -n rows vg
+        lvm lvcreate -L 400M -n dumps vg; mkfs.ext4 -q -b 4096 /dev/vg/dumps; {FORMAT}
+        {ADD} -- /bin/work; mkdir /dumps; mount /dev/vg/dumps /dumps""")
+    run(a, "mkdir -p /etc/lvm/archive && mount -t tmpfs -o size=4k full /etc/lvm/archive && ! cat /dev/zero >/etc/lvm/archive/full")
+    b.throttle(2, 1000000)
+    run(b, "dd if=/dev/zero of=/dumps/big bs=1M count=150")
+    a.run("holdfast package move db a --timeout 450", within=500)
+    lab.check(str(150 << 20) in run(a, "mkdir /dumps && mount /dev/vg/dumps /dumps && ls -l /dumps"), "the file is whole")
+    b.stays_up(10)
+
+
 @case("a release ends a mounted origin before its snapshot, which so stays as it was", bound=900, guests=2)
 def snapshot(lab):
     a = Stock(lab, [lab.lun(64), lab.lun(64)], lab.modules(["dm_snapshot"])).a

@@ -276,14 +276,15 @@ class Guest:
     def hang(self, slot: int = 0) -> None:
         """A disk that takes what it is given and does not answer."""
         self.timeline("case", f"disk {slot} hangs")
-        self._throttle(slot, 1)
+        self.throttle(slot, 1)
 
     def unhang(self, slot: int = 0) -> None:
         """It answers again."""
         self.timeline("case", f"disk {slot} answers again")
-        self._throttle(slot, 0)
+        self.throttle(slot, 0)
 
-    def _throttle(self, slot: int, bps: int) -> None:
+    def throttle(self, slot: int, bps: int) -> None:
+        """The disk moves so many bytes in a second; 0: any number."""
         # At a byte a second the next request is done in an hour.
         self.qmp("block_set_io_throttle", device=f"disk{slot}", bps=bps, bps_rd=0, bps_wr=0,
                  iops=0, iops_rd=0, iops_wr=0)
