@@ -65,10 +65,10 @@ static int nodes_attach(struct admin *admin, nodes_t nodes, json_t *seen)
 		if (unseen_check(admin, nodes))
 			return admin->err.rc;
 		if (mono_reached(clock_now(), deadline))
-			return ADMIN_FAIL(
-				admin, RC_TIMEOUT,
-				"see holdfast package why; what runs by hand needs give-back",
-				"waited in vain for %s to attach", ADMIN_NAMES(admin, nodes));
+			return ADMIN_FAIL(admin, RC_TIMEOUT,
+					  "see holdfast status; what runs by hand needs give-back",
+					  "waited in vain for %s to attach",
+					  ADMIN_NAMES(admin, nodes));
 		clock_sleep_until(mono_add_ms(clock_now(), 100));
 	}
 	return 0;

@@ -181,6 +181,10 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 				    "it had a restart on %s within the last hour (%lld since its "
 				    "start)",
 				    node, restarts);
+		if (member_has(here, "misfits", member_text(package, "name")))
+			survey_find(survey, SURVEY_DEGRADED, "it cannot be attached",
+				    "there: holdfast package give-back --stop",
+				    "its copy on %s uses more than the cluster's file names", node);
 		if (group[0])
 			survey_find(survey, SURVEY_DEGRADED,
 				    "while a disk is missing, it cannot start again on any node",

@@ -153,7 +153,7 @@ json_t *keepers_by_hand(struct err *err)
 	const int has_claim = is_claimed();
 	DIR *all = opendir(keepers_folder());
 	const struct dirent *entry;
-	json_t *names, *sums, *left, *here, *detached;
+	json_t *names, *sums, *left, *here, *detached, *detached_sums;
 
 	if (!all && errno != ENOENT) {
 		err_set(err, RC_INTERNAL, NULL, "%s: %s", keepers_folder(), strerror(errno));
@@ -164,6 +164,7 @@ json_t *keepers_by_hand(struct err *err)
 	left = json_array();
 	here = json_array();
 	detached = json_array();
+	detached_sums = json_object();
 	while (all && (entry = readdir(all))) {
 		json_int_t state;
 
@@ -176,6 +177,9 @@ json_t *keepers_by_hand(struct err *err)
 		if (!is_by_hand(entry->d_name)) {
 			if (state == KEEPERS_DETACHED || state < 0)
 				json_array_append_new(detached, json_string(entry->d_name));
+			if (state == KEEPERS_DETACHED)
+				json_object_set_new(detached_sums, entry->d_name,
+						    json_integer(text_sum(entry->d_name)));
 			continue;
 		}
 		/* Without a report nothing was started, or all is being forgotten. */
@@ -189,7 +193,7 @@ json_t *keepers_by_hand(struct err *err)
 	}
 	if (all)
 		closedir(all);
-	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:b}", "here", here, "detached", detached,
-			 "names", names, "checksums", sums, "leftovers", left, "claimed",
-			 has_claim);
+	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "here", here, "detached", detached,
+			 "detached_checksums", detached_sums, "names", names, "checksums", sums,
+			 "leftovers", left, "claimed", has_claim);
 }

@@ -157,8 +157,8 @@ void detach_fact(unsigned p, struct turn_fact *fact)
 
 	if (misfit && !local->is_misfit) {
 		snprintf(why, sizeof why,
-			 "it uses %.100s, unlike the cluster's file; apply its own file, or there: "
-			 "holdfast package give-back --stop %s",
+			 "it uses %.100s, unlike the cluster's file; there: holdfast package "
+			 "give-back --stop %s",
 			 misfit, local->name);
 		machine_tell(local, DAEMON_FAULT, "stays detached", why);
 	}

@@ -20,6 +20,7 @@
  *     If a second boot raises a doubt too, no answer ends it.
  * 10. The log also names the boot that has a node's detached copies. What another boot has stopped is none of them.
  * 11. A log from a backup may lack a detached copy. It is entered, with the exception of step 7.
+ *     If it has another file than the log, step 5 holds instead.
  *
  * A member is asked until it answers, and so is any node that is in doubt.
  * No time proves anything here, so the admin is told.
@@ -49,7 +50,7 @@ struct peer {
 	int is_unasked; /* the last question was lost with this node's own clusterd */
 	char stranger
 		[PACKAGE_NAME_BYTES]; /* it was started there from a file that the log lacks; "": none */
-	int stranger_runs;
+	int stranger_runs, stranger_is_detached;
 	unsigned awaited;
 	uint32_t asked, answered; /* its incarnation at that question */
 	mono_t again_at;
@@ -68,19 +69,56 @@ static struct {
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 } survey;
 
-static void stranger_find(struct peer *peer, json_t *checksums)
+/* One that has not told the log anything yet holds up starts by that alone. */
+static int must_answer(unsigned n)
+{
+	return packaged.incarnations[n] && packaged.modes[n] != TABLE_UNTOLD;
+}
+
+static int tells_by_itself(unsigned n)
+{
+	return n == packaged.self || (must_answer(n) && packaged.modes[n] != TABLE_ABSENT);
+}
+
+/* The file in the log names all that such a copy uses (apply_io.c). A member may have attached it since its answer. */
+static int is_logged_copy(unsigned p, unsigned n)
+{
+	const enum copy_state state = packaged.world.states[p].copies[n].state;
+
+	return state == COPY_DETACHED || (tells_by_itself(n) && copy_is_steady(state));
+}
+
+/* A copy with another file than the log; NULL: none. Those that the log has on `node` do not count, unless that is 0. */
+static const char *stranger_among(json_t *checksums, unsigned node)
 {
 	const char *name;
 	struct err ignored;
 	json_t *sum;
 
-	peer->stranger[0] = '\0';
 	json_object_foreach (checksums, name, sum) {
 		const int p = mirror_find(name, &ignored);
 
-		if (p < 0 || json_integer_value(sum) != mirror_sum((unsigned)p))
-			snprintf(peer->stranger, sizeof peer->stranger, "%s", name);
+		if (p < 0 || (json_integer_value(sum) != mirror_sum((unsigned)p) &&
+			      !(node && is_logged_copy((unsigned)p, node))))
+			return name;
 	}
+	return NULL;
+}
+
+static void stranger_find(struct peer *peer, const json_t *answer)
+{
+	const unsigned n = (unsigned)(peer - survey.peers);
+	const char *by_hand = stranger_among(json_object_get(answer, "checksums"), 0);
+	const char *detached = stranger_among(json_object_get(answer, "detached_checksums"), n);
+	const int former = mirror_find(peer->stranger, &(struct err){ 0 });
+
+	/* It is no longer called detached while it stops. */
+	if (peer->stranger_is_detached && json_object_get(peer->here, peer->stranger) &&
+	    (former < 0 || !is_logged_copy((unsigned)former, n)))
+		return;
+	snprintf(peer->stranger, sizeof peer->stranger, "%s", by_hand ?: detached ?: "");
+	peer->stranger_is_detached = detached && !by_hand;
+	peer->stranger_runs = json_object_get(peer->names, peer->stranger) != NULL;
 }
 
 static void keys_set(json_t **keys, const json_t *names)
@@ -125,8 +163,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	keys_set(&peer->left, json_object_get(answer, "leftovers"));
 	keys_set(&peer->unseen, json_object_get(answer, "unseen"));
 	keys_set(&peer->detached, json_object_get(answer, "detached"));
-	stranger_find(peer, json_object_get(answer, "checksums"));
-	peer->stranger_runs = json_object_get(peer->names, peer->stranger) != NULL;
+	stranger_find(peer, answer);
 }
 
 static void peer_ask(unsigned n)
@@ -170,17 +207,6 @@ static int log_lacks(const json_t *names, unsigned n)
 		    packaged.world.states[p].copies[n].state != COPY_DETACHED)
 			return 1;
 	return 0;
-}
-
-/* One that has not told the log anything yet holds up starts by that alone. */
-static int must_answer(unsigned n)
-{
-	return packaged.incarnations[n] && packaged.modes[n] != TABLE_UNTOLD;
-}
-
-static int tells_by_itself(unsigned n)
-{
-	return n == packaged.self || (must_answer(n) && packaged.modes[n] != TABLE_ABSENT);
 }
 
 static int has_told_a_doubt(const struct peer *peer)
@@ -333,6 +359,11 @@ static const char *peer_words(unsigned n)
 			 "an earlier boot of %s may have started a package by hand; if that has "
 			 "ended, say so: holdfast package forget %s",
 			 node_name(n), node_name(n));
+	else if (peer->stranger[0] && peer->stranger_is_detached)
+		snprintf(text, sizeof text,
+			 "package %s runs detached on %s, from a file that the cluster does not "
+			 "have; there: holdfast package give-back --stop %s",
+			 peer->stranger, node_name(n), peer->stranger);
 	else if (peer->stranger[0])
 		snprintf(text, sizeof text,
 			 "package %s %s by hand on %s, from a file that the cluster does not have; "

@@ -663,7 +663,8 @@ a_cannot_tell() {
 	run ! on a pgrep -xf 'sleep 900'
 }
 
-@test "S5: a log from a backup learns of a detached copy from its halted node" {
+# restored_after COMMAND...: the log forgets that, and that db is detached on c
+restored_after() {
 	cluster 3 --packages --lock none --set 'MEMBER_TIMEOUT 3s' --set 'AUTO_START_TIMEOUT 5s' --set 'STOP_TIMEOUT 3s'
 	on a holdfast package add db --node a --node c -- sleep 900
 	eventually on b cmhaltnode
@@ -672,11 +673,24 @@ a_cannot_tell() {
 	members a
 	cp -a "$NODES/a/state" backup
 	on c cmrunnode
+	eventually "$@"
 	eventually on a holdfast package move db c
 	eventually on c cmhaltnode -d
 	nodes power off a
 	find "$NODES/a/state" -mindepth 1 -delete
 	cp -a backup/. "$NODES/a/state"
 	nodes power on a b
+}
+
+@test "S5: a log from a backup learns of a detached copy from its halted node" {
+	restored_after true
 	eventually db_says a '.on == ["c"] and .state == "detached"'
+}
+
+@test "S5: nothing starts beside such a copy if the backup lacks its file" {
+	restored_after on a holdfast package add --replace db --node a --node c --address 10.13.1.50 -- sleep 900
+	logged a 'nothing starts on a: package db runs detached on c, from a file'
+	run ! on a pgrep -xf 'sleep 900'
+	on c holdfast package give-back --stop db
+	eventually on a pgrep -xf 'sleep 900'
 }

@@ -528,9 +528,16 @@ glass_unheard() {
 	package web
 	runs_on a web
 	package_is b db '.state == "detached"'
+	run on b holdfast status
+	[[ $output == *'it cannot be attached'* ]]
 	package db 'takeover_proof all'
 	runs_on a db
 	started 'db a,web a'
+	op a package-detach
+	echo '#/dev/former' >>"$NODES/a/run/packages/db/text"
+	op a package-attach
+	eventually has_said 'it uses other guarded disks'
+	on a holdfast package give-back --stop db
 }
 
 @test "S5: nothing starts beside a copy that runs by hand from a file that the log lacks" {
