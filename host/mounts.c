@@ -240,17 +240,18 @@ static int is_on(const struct mounts *mounts, const char *fdinfo)
 	return strcmp(found, mounts->number) == 0;
 }
 
-/* The link of a descriptor has its permissions. Who takes lockd's name gains nothing but a stop that fails. */
-static int only_watches(pid_t pid, const char *fdinfo)
+/* The link of a descriptor has its permissions. Who takes a daemon's name gains nothing but a stop that fails. */
+static int only_watches(const struct mounts *mounts, pid_t pid, const char *fdinfo)
 {
 	char path[64], name[32];
 	struct stat link;
 
 	snprintf(path, sizeof path, "/proc/%d/fd%s", (int)pid, strrchr(fdinfo, '/'));
-	if (lstat(path, &link) || !(link.st_mode & S_IWUSR))
+	if (mounts->spares_readers && (lstat(path, &link) || !(link.st_mode & S_IWUSR)))
 		return 1;
 	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
-	return file_read(path, name, sizeof name) <= 0 || strcmp(name, "lockd\n") == 0;
+	return file_read(path, name, sizeof name) <= 0 || strcmp(name, "lockd\n") == 0 ||
+	       strcmp(name, "multipathd\n") == 0;
 }
 
 int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo)
@@ -259,7 +260,7 @@ int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo)
 
 	if (mounts->detached)
 		return is_on(mounts, fdinfo) &&
-		       !(mounts->spares_watchers && only_watches(pid, fdinfo));
+		       !(mounts->spares_daemons && only_watches(mounts, pid, fdinfo));
 	return mount && (is_still_there(mounts, mount, mount->space.pid) ||
 			 is_still_there(mounts, mount, pid));
 }
@@ -607,11 +608,14 @@ void mounts_openers_end(const char *number, const char *node, int signal)
 			 signal, MOUNTS_OPEN);
 }
 
-void mounts_writers_end(const char *number, const char *node, int signal)
+void mounts_claimers_end(const char *number, const char *node, int signal,
+			 enum mounts_search search)
 {
-	const struct mounts it = {
-		.number = number, .detached = node, .is_node = 1, .spares_watchers = 1
-	};
+	const struct mounts it = { .number = number,
+				   .detached = node,
+				   .is_node = 1,
+				   .spares_daemons = 1,
+				   .spares_readers = search != MOUNTS_HIDDEN };
 
 	mounts_users_end(&it, signal, MOUNTS_OPEN);
 }

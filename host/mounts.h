@@ -58,8 +58,10 @@ void mounts_detached_end(const char *number, const char *point, int signal,
 /* Signal who has the block device itself open. Not for a disk, which lockd has open too. `node` is for messages. */
 void mounts_openers_end(const char *number, const char *node, int signal);
 
-/* The same for any device: it spares lockd, and those who only read, such as multipathd. */
-void mounts_writers_end(const char *number, const char *node, int signal);
+/* For any device that a process may have opened exclusively, which /proc does not show. lockd and multipathd are spared.
+ * So is who only reads, until the search is MOUNTS_HIDDEN. */
+void mounts_claimers_end(const char *number, const char *node, int signal,
+			 enum mounts_search search);
 
 /* Before giving up: wait for those searches, 20 s at most. Returns whether there was one. */
 int mounts_searches_await(void);

@@ -35,8 +35,8 @@ struct mounts {
 	const char
 		*detached; /* its former point; then `all` is empty, and the number alone counts */
 	int is_node;	   /* with that: the device itself is meant, and not its files */
-	int spares_watchers; /* with that: but not who only reads it, nor lockd */
-	unsigned unread;     /* mount tables */
+	int spares_daemons, spares_readers; /* with that: see mounts_claimers_end() */
+	unsigned unread;		    /* mount tables */
 	struct mount all[MOUNTS_MAX];
 	size_t count;
 	struct space spaces[SPACES_MAX]; /* that were looked at */

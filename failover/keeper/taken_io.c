@@ -221,7 +221,7 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 			mounts_detached_end(taken->number, taken->point, signal, search);
 			/* An admin's fsck claims the device. A daemon of FUSE still writes its cache. */
 			if (taken->fuse == NO_FUSE)
-				mounts_writers_end(taken->number, taken->source, signal);
+				mounts_claimers_end(taken->number, taken->source, signal, search);
 		}
 		return 1;
 	}

@@ -530,6 +530,7 @@ glass_unheard() {
 	package_is b db '.state == "detached"'
 	run on b holdfast status
 	[[ $output == *'it cannot be attached'* ]]
+	added=(web)
 	package db 'takeover_proof all'
 	runs_on a db
 	started 'db a,web a'

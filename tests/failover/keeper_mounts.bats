@@ -931,3 +931,16 @@ stop_while_opens_fail() {
 	halt
 	is_gone 'sleep 1091'
 }
+
+@test "a stop ends a reader that claims the device, as btrfs check does" {
+	local one other first second
+	twins
+	start "fs_name $one" "fs_directory /run/$P"
+	await 'running*'
+	inside umount "/run/$P"
+	inside setsid -f python3 -Sc "import os, time; os.open('$one', os.O_EXCL); os.mkdir('$T/began'); time.sleep(300)" &>/dev/null 3>&-
+	eventually test -e "$T/began"
+	exec {first}<&- {second}<&-
+	halt
+	logged 'python3. uses'
+}
