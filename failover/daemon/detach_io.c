@@ -150,8 +150,10 @@ void detach_fact(unsigned p, struct turn_fact *fact)
 {
 	const struct package *package = packaged.world.packages[p];
 	struct local *local = machine_local(package->name);
+	const enum copy_state logged = packaged.world.states[p].copies[packaged.self].state;
 	const int is_due_back = fact->state == COPY_DETACHED && !fact->is_by_hand &&
-				!detach_is_wanted();
+				!detach_is_wanted() && logged != COPY_HALTED &&
+				logged != COPY_HALTING;
 	const char *misfit = is_due_back ? apply_misfit(package) : NULL;
 	char why[DAEMON_TEXT_BYTES];
 

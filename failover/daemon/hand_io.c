@@ -110,12 +110,7 @@ static void stranger_find(struct peer *peer, const json_t *answer)
 	const unsigned n = (unsigned)(peer - survey.peers);
 	const char *by_hand = stranger_among(json_object_get(answer, "checksums"), 0);
 	const char *detached = stranger_among(json_object_get(answer, "detached_checksums"), n);
-	const int former = mirror_find(peer->stranger, &(struct err){ 0 });
 
-	/* It is no longer called detached while it stops. */
-	if (peer->stranger_is_detached && json_object_get(peer->here, peer->stranger) &&
-	    (former < 0 || !is_logged_copy((unsigned)former, n)))
-		return;
 	snprintf(peer->stranger, sizeof peer->stranger, "%s", by_hand ?: detached ?: "");
 	peer->stranger_is_detached = detached && !by_hand;
 	peer->stranger_runs = json_object_get(peer->names, peer->stranger) != NULL;

@@ -308,6 +308,8 @@ static enum halt_reason halt_reason_of(const struct local *local, const struct p
 	return is_asked ? HALT_BY_ADMIN : HALT_BY_PLAN;
 }
 
+static void local_revive(struct local *local);
+
 void machine_act(unsigned p, enum turn_action action, const char *why)
 {
 	static const struct {
@@ -348,6 +350,10 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 			keeper_forget(local->name);
 		local->has_keeper = 0;
 	} else if (order.wanted != COPY_HALTED) {
+		/* S5, S11: the log cannot guard what it does not name. A stop by hand holds up all starts (hand_io.c). */
+		if (action == TURN_STOP && order.wanted == COPY_DETACHED &&
+		    apply_misfit(packaged.world.packages[p]))
+			order.is_by_hand = 1;
 		if (action == TURN_PROMOTE)
 			order.epoch = (uint64_t)packaged.epoch;
 		if (action == TURN_DETACH) {
@@ -360,6 +366,8 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		order.is_maintained = is_maintained_here(p);
 		if (machine_order(local, &order, &err) == 0)
 			machine_tell(local, DAEMON_INFO, orders[action].verb, why);
+		if (local->order.is_by_hand && local->order.wanted == COPY_HALTED)
+			local_revive(local);
 	}
 }
 
