@@ -687,6 +687,17 @@ restored_after() {
 	eventually db_says a '.on == ["c"] and .state == "detached"'
 }
 
+@test "S5: a node that joins goes on telling of such a copy while it stops it" {
+	printf '%s\n' '#!/bin/sh' 'trap "" TERM' 'exec sleep 900' >slow
+	chmod 755 slow
+	restored_after on a holdfast package add --replace db --node a --node c --address 10.13.1.50 -- "$PWD/slow"
+	logged a 'nothing starts on a'
+	await a '.lost == []'
+	must c run
+	logged c 'package db stops on c'
+	nodes ask c packages-by-hand | jq -e .checksums.db
+}
+
 @test "S5: nothing starts beside such a copy if the backup lacks its file" {
 	restored_after on a holdfast package add --replace db --node a --node c --address 10.13.1.50 -- sleep 900
 	logged a 'nothing starts on a: package db runs detached on c, from a file'
