@@ -87,16 +87,29 @@ static int is_by_hand(const char *name)
 	return number_read(name, "order", "is_by_hand", 1) != 0;
 }
 
-/* -1: the file cannot be read. */
-static json_int_t text_sum(const char *name)
+/* NULL: the file cannot be read. Valid until the next call. */
+static const char *text_read(const char *name)
 {
 	static char text[1 << 16];
 	char path[PATH_MAX];
-	ssize_t bytes;
 
 	snprintf(path, sizeof path, "%s/%s/text", keepers_folder(), name);
-	bytes = file_read(path, text, sizeof text);
-	return bytes < 0 ? -1 : (json_int_t)crc32c(text, (size_t)bytes);
+	return file_read(path, text, sizeof text) < 0 ? NULL : text;
+}
+
+/* -1: the file cannot be read. */
+static json_int_t text_sum(const char *name)
+{
+	const char *text = text_read(name);
+
+	return text ? (json_int_t)crc32c(text, strlen(text)) : -1;
+}
+
+void keepers_text_add(json_t *answer, const char *name)
+{
+	/* Only a name that was found in the folder becomes a path. */
+	if (json_object_get(json_object_get(answer, "detached_checksums"), name))
+		json_object_set_new(answer, "texts", json_pack("{s:s*}", name, text_read(name)));
 }
 
 int keepers_lack(const char *name)

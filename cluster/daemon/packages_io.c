@@ -179,6 +179,7 @@ static void by_hand_run(struct clusterd *daemon, struct rpc_call *call)
 
 	if (answer && records_add(answer, &err) == 0) {
 		json_object_set_new(answer, "boot", json_string(boot));
+		keepers_text_add(answer, member_text(call->request, "text_of"));
 		rpc_call_ok(call, answer);
 		return;
 	}

@@ -198,22 +198,31 @@ static const char *misfit_of(const struct package *started, const struct package
 	return started->waits_for_all && !logged->waits_for_all ? "takeover_proof" : NULL;
 }
 
-const char *apply_misfit(const struct package *logged)
+const char *apply_text_misfit(const char *text, const struct package *logged)
 {
 	static struct package started;
 	static struct cluster_conf then;
-	char *text = keeper_text(logged->name);
-	const char *misfit = NULL;
 	struct err ignored;
+	uint32_t sum;
+	char *copy;
 
-	if (text && package_read(&started, "", text, strlen(text), &ignored) == 0) {
-		then = *packaged.world.conf;
-		copy_text_guards_take(text, logged->name, &then);
-		misfit = package_lock_sum(&started, &then) !=
-					 package_lock_sum(&started, packaged.world.conf)
-				 ? "other guarded disks"
-				 : misfit_of(&started, logged);
-	}
+	if (package_read(&started, "", text, strlen(text), &ignored))
+		return "a file that this version cannot read";
+	then = *packaged.world.conf;
+	copy = allocated(strdup(text));
+	copy_text_guards_take(copy, logged->name, &then);
+	sum = package_lock_sum(&started, &then);
+	free(copy);
+	if (sum != package_lock_sum(&started, packaged.world.conf))
+		return "other guarded disks";
+	return misfit_of(&started, logged);
+}
+
+const char *apply_misfit(const struct package *logged)
+{
+	char *text = keeper_text(logged->name);
+	const char *misfit = text ? apply_text_misfit(text, logged) : NULL;
+
 	free(text);
 	return misfit;
 }

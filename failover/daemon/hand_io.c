@@ -20,11 +20,13 @@
  *     If a second boot raises a doubt too, no answer ends it.
  * 10. The log also names the boot that has a node's detached copies. What another boot has stopped is none of them.
  * 11. A log from a backup may lack a detached copy. It is entered, with the exception of step 7.
- *     If it has another file than the log, step 5 holds instead.
+ * 12. A detached copy may have another file than the log, after an apply or a restore. Step 5 holds for it until its text has
+ *     shown that the log names all that it uses.
  *
  * A member is asked until it answers, and so is any node that is in doubt.
  * No time proves anything here, so the admin is told.
  */
+#include "base/crc32c.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/daemon/packaged.h"
 
@@ -42,6 +44,7 @@ struct peer {
 	json_t *here;		    /* the same, for all copies that are there now */
 	json_t *unseen;		    /* the same, for copies of an earlier boot */
 	json_t *detached;	    /* the same, for step 11 */
+	json_t *texts;		    /* by name, for step 12 */
 	int is_starting;	    /* it has a package that it has yet to tell the log */
 	int has_claim, cannot_tell; /* by its last word; silence changes neither (S1) */
 	char boot[MACHINE_BOOT_TEXT_BYTES];   /* of its last answer */
@@ -80,16 +83,27 @@ static int tells_by_itself(unsigned n)
 	return n == packaged.self || (must_answer(n) && packaged.modes[n] != TABLE_ABSENT);
 }
 
-/* The file in the log names all that such a copy uses (apply_io.c). A member may have attached it since its answer. */
-static int is_logged_copy(unsigned p, unsigned n)
+static int is_logged_file(int p, const json_t *sum)
 {
-	const enum copy_state state = packaged.world.states[p].copies[n].state;
-
-	return state == COPY_DETACHED || (tells_by_itself(n) && copy_is_steady(state));
+	return p >= 0 && json_integer_value(sum) == mirror_sum((unsigned)p);
 }
 
-/* A copy with another file than the log; NULL: none. Those that the log has on `node` do not count, unless that is 0. */
-static const char *stranger_among(json_t *checksums, unsigned node)
+/* Step 5. NULL: there is none. */
+static const char *stranger_by_hand(json_t *checksums)
+{
+	const char *name;
+	struct err ignored;
+	json_t *sum;
+
+	json_object_foreach (checksums, name, sum) {
+		if (!is_logged_file(mirror_find(name, &ignored), sum))
+			return name;
+	}
+	return NULL;
+}
+
+/* Step 12. NULL: there is none. */
+static const char *stranger_detached(const struct peer *peer, json_t *checksums)
 {
 	const char *name;
 	struct err ignored;
@@ -97,9 +111,11 @@ static const char *stranger_among(json_t *checksums, unsigned node)
 
 	json_object_foreach (checksums, name, sum) {
 		const int p = mirror_find(name, &ignored);
+		const char *text = member_text(peer->texts, name);
 
-		if (p < 0 || (json_integer_value(sum) != mirror_sum((unsigned)p) &&
-			      !(node && is_logged_copy((unsigned)p, node))))
+		if (!is_logged_file(p, sum) &&
+		    (p < 0 || crc32c(text, strlen(text)) != json_integer_value(sum) ||
+		     apply_text_misfit(text, packaged.world.packages[p])))
 			return name;
 	}
 	return NULL;
@@ -107,12 +123,16 @@ static const char *stranger_among(json_t *checksums, unsigned node)
 
 static void stranger_find(struct peer *peer, const json_t *answer)
 {
-	const unsigned n = (unsigned)(peer - survey.peers);
-	const char *by_hand = stranger_among(json_object_get(answer, "checksums"), 0);
-	const char *detached = stranger_among(json_object_get(answer, "detached_checksums"), n);
+	const char *by_hand = stranger_by_hand(json_object_get(answer, "checksums")), *detached;
 
-	snprintf(peer->stranger, sizeof peer->stranger, "%s", by_hand ?: detached ?: "");
+	peer->texts = peer->texts ?: json_object();
+	json_object_update(peer->texts, json_object_get(answer, "texts"));
+	detached = stranger_detached(peer, json_object_get(answer, "detached_checksums"));
 	peer->stranger_is_detached = detached && !by_hand;
+	/* The next question asks for its text. */
+	if (peer->stranger_is_detached && strcmp(detached, peer->stranger) != 0)
+		peer->again_at = clock_now();
+	snprintf(peer->stranger, sizeof peer->stranger, "%s", by_hand ?: detached ?: "");
 	peer->stranger_runs = json_object_get(peer->names, peer->stranger) != NULL;
 }
 
@@ -171,8 +191,9 @@ static void peer_ask(unsigned n)
 	if (peer->is_unasked)
 		survey.until = mono_add_ms(clock_now(), ANSWER_MS);
 	peer->is_unasked = rpc_link_ask(&survey.link, "packages-by-hand",
-					json_pack("{s:s}", "on", node_name(n)), answered, peer,
-					&err) != 0;
+					json_pack("{s:s, s:s}", "on", node_name(n), "text_of",
+						  peer->stranger),
+					answered, peer, &err) != 0;
 	peer->awaited += !peer->is_unasked;
 }
 

@@ -308,6 +308,14 @@ static enum halt_reason halt_reason_of(const struct local *local, const struct p
 	return is_asked ? HALT_BY_ADMIN : HALT_BY_PLAN;
 }
 
+/* That of a revoked copy tells the next packaged that this machine has not rebooted.
+ * S11: that of leftovers which the log does not name holds up all starts (hand_io.c). */
+static int report_must_stay(const struct local *local, unsigned p)
+{
+	return local->report.is_left || (local->report.has_leftovers && local->order.is_by_hand &&
+					 apply_misfit(packaged.world.packages[p]));
+}
+
 static void local_revive(struct local *local);
 
 void machine_act(unsigned p, enum turn_action action, const char *why)
@@ -345,8 +353,7 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 			packaged.rest_until = mono_add_ms(clock_now(), REST_MS);
 			return;
 		}
-		/* That report tells the next packaged that this machine has not rebooted. */
-		if (!local->report.is_left)
+		if (!report_must_stay(local, p))
 			keeper_forget(local->name);
 		local->has_keeper = 0;
 	} else if (order.wanted != COPY_HALTED) {

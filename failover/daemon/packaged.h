@@ -337,7 +337,10 @@ int delete_work_out(struct change *change);
 /* Does the file in the log name all that this node's copy uses? */
 int apply_adoption_check(struct change *change);
 
-/* What this node's copy is known to use, and the log's files lack; NULL: nothing. Valid until the next call. */
+/* What a copy with that text uses, and the log's files lack; NULL: nothing. Valid until the next call. */
+const char *apply_text_misfit(const char *text, const struct package *logged);
+
+/* The same for this node's copy, as far as it is known. */
 const char *apply_misfit(const struct package *logged);
 
 /* ---- removed_io.c ---- */

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "base/crc32c.h"
 #include "failover/daemon/packaged.h"
 
 enum { A = 1, B };
@@ -67,6 +68,12 @@ uint32_t mirror_sum(unsigned p)
 {
 	(void)p;
 	return 7;
+}
+
+const char *apply_text_misfit(const char *text, const struct package *logged)
+{
+	(void)logged;
+	return strcmp(text, "less") == 0 ? NULL : "more";
 }
 
 int mirror_doubt_out(struct bytes_out *out, unsigned node, const char *boot)
@@ -245,6 +252,29 @@ static void s5_a_detached_copy_is_entered_unless_it_has_run_elsewhere(void **sta
 	assert_int_equal(detached_tell(), COPY_HALTED);
 }
 
+static void b_has_detached(const char *text, int sends_it)
+{
+	reply(B,
+	      json_pack("{s:s, s:{s:I}, s:{s:s*}}", "boot", "first", "detached_checksums", "db",
+			(json_int_t)crc32c(text, strlen(text)), "texts", "db",
+			sends_it ? text : NULL),
+	      NULL);
+}
+
+static void s5_a_detached_copy_with_another_file_is_judged_by_its_text(void **state)
+{
+	packaged.world.states[0].copies[B].state = COPY_DETACHED;
+	b_has_detached("more", 1);
+	assert_false(turn_take());
+	b_has_detached("less", 0);
+	assert_false(turn_take());
+	b_has_detached("less", 1);
+	assert_true(turn_take());
+	membership_begin(state);
+	b_has_detached("more", 0);
+	assert_false(turn_take());
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -257,6 +287,8 @@ int main(void)
 		cmocka_unit_test_setup(s12_the_first_boot_with_a_detached_copy_stays_in_the_log,
 				       membership_begin),
 		cmocka_unit_test_setup(s5_a_detached_copy_is_entered_unless_it_has_run_elsewhere,
+				       membership_begin),
+		cmocka_unit_test_setup(s5_a_detached_copy_with_another_file_is_judged_by_its_text,
 				       membership_begin),
 	};
 
