@@ -416,6 +416,9 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	return whole_check(resource, &facts, err);
 }
 
+/* A full /etc must not fail a start. */
+#define NO_BACKUP "backup/archive=0 backup/backup=0"
+
 static int group_own(const struct resource *resource, const struct group_facts *facts,
 		     struct err *err)
 {
@@ -424,9 +427,7 @@ static int group_own(const struct resource *resource, const struct group_facts *
 
 	if (own_id_read(resource, id, err) || whole_check(resource, facts, err))
 		return err->rc;
-	/* A full /etc must not fail a takeover. */
-	snprintf(allowed, sizeof allowed,
-		 "backup/archive=0 backup/backup=0 local/extra_system_ids=[\"%s\"]",
+	snprintf(allowed, sizeof allowed, NO_BACKUP " local/extra_system_ids=[\"%s\"]",
 		 facts->owner[0] ? facts->owner : id);
 	if (strcmp(id, facts->owner) != 0 &&
 	    keeper_run((const char *[]){ "lvm", "vgchange", "--yes", "--config", allowed,
@@ -437,8 +438,8 @@ static int group_own(const struct resource *resource, const struct group_facts *
 		return 0;
 	keeper_say("volume group %s: a boot would activate it; its autoactivation is turned off",
 		   name);
-	return keeper_run((const char *[]){ "lvm", "vgchange", "--setautoactivation", "n", name,
-					    scope, NULL },
+	return keeper_run((const char *[]){ "lvm", "vgchange", "--setautoactivation", "n",
+					    "--config", NO_BACKUP, name, scope, NULL },
 			  NULL, 0, err)
 		       ? err->rc
 		       : 0;
