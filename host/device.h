@@ -52,6 +52,9 @@ int device_is_gone(const char *number, uint64_t sequence);
 /* How many sectors of 512 bytes it has written. 0: unknown. This call never waits. */
 uint64_t device_writes(const char *number);
 
+/* 1 MiB. Less may be a heartbeat, as of ext4's mmp. */
+enum { DEVICE_PROGRESS_SECTORS = 2048 };
+
 /* Is `part` this device, or a partition of it? This call never waits. */
 int device_is_part_of(dev_t part, const char *number);
 

@@ -130,6 +130,7 @@ void keep_act(struct keeper_core *core, enum keep_act act, unsigned item)
 		return;
 	core->asked = act;
 	core->run.is_revoked = act == ACT_REVOKE || (core->run.is_revoked && act == ACT_LOCK);
+	core->asked_at = core->now;
 	core->asked_until = keep_after(core, KEEP_DEVICE_MS);
 	core->lock = LOCK_PENDING;
 }
@@ -595,6 +596,10 @@ static void flushes_prolong(struct keeper_core *core, const struct keep_event *e
 	for (unsigned i = 1; i <= core->count; i++)
 		if (event->has_written[i] && core->items[i].call && !core->items[i].is_cancelled)
 			core->items[i].until = call_deadline(core, i, core->items[i].call);
+	/* lockd unmounts what was mounted by hand. But the writer may be one that nobody finds, so this has a limit. */
+	if (event->has_written[0] && core->asked == ACT_RELEASE && !core->run.is_blocked)
+		core->asked_until = mono_min(keep_after(core, KEEP_DEVICE_MS),
+					     mono_add_ms(core->asked_at, 10L * KEEP_DEVICE_MS));
 }
 
 /* The timeout of a start that is ahead of its addresses begins when they have come. */

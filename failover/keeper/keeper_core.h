@@ -208,7 +208,7 @@ struct keeper_core {
 	int is_frozen;	     /* as in the last event */
 	int knows_all;	     /* the event is KEEP_TIME, which follows all results */
 	int is_counting;     /* the time, against run_script_timeout */
-	mono_t now, wake, again_at, asked_until, rough_at, revoke_at;
+	mono_t now, wake, again_at, asked_at, asked_until, rough_at, revoke_at;
 	char doing[KEEP_TEXT_BYTES], lock_why[KEEP_TEXT_BYTES], detach_why[KEEP_TEXT_BYTES];
 	char restart_why[KEEP_TEXT_BYTES];
 	struct keep_out *out; /* during a step */

@@ -201,25 +201,31 @@ static void lapses_look(struct keep_event *event)
 	}
 }
 
-/* Has a file system or a volume group that is being stopped written 1 MiB more? Less may be a heartbeat, as of ext4's mmp. */
-static int has_written(unsigned item)
+/* The sectors written to what is being stopped; item 0 stands for the guarded disks. 0: there is no such stop. */
+static uint64_t stop_writes(unsigned item)
 {
-	enum { LEAST_SECTORS = 2048 };
-	static uint64_t seen[KEEP_ITEMS];
-	const struct resource *resource = &keeper->package->resources[item - 1];
+	const struct resource *resource;
 	struct taken taken = { 0 };
-	uint64_t sectors;
 
+	if (!item)
+		return core->asked == ACT_RELEASE ? storage_writes(keeper) : 0;
 	if (core->items[item].call != CALL_STOP && core->items[item].call != CALL_KILL)
 		return 0;
+	resource = &keeper->package->resources[item - 1];
 	if (resource->kind == RESOURCE_VOLUMES)
-		sectors = volumes_writes(keeper, resource);
-	else if (resource->kind == RESOURCE_FILE_SYSTEM && taken_read(keeper, resource, &taken) &&
-		 taken.number[0])
-		sectors = device_writes(taken.number);
-	else
-		return 0;
-	if (sectors - seen[item] < LEAST_SECTORS)
+		return volumes_writes(keeper, resource);
+	if (resource->kind == RESOURCE_FILE_SYSTEM && taken_read(keeper, resource, &taken) &&
+	    taken.number[0])
+		return device_writes(taken.number);
+	return 0;
+}
+
+static int has_written(unsigned item)
+{
+	static uint64_t seen[KEEP_ITEMS];
+	const uint64_t sectors = stop_writes(item);
+
+	if (!sectors || sectors - seen[item] < DEVICE_PROGRESS_SECTORS)
 		return 0;
 	seen[item] = sectors;
 	return 1;
@@ -245,7 +251,7 @@ static void step(struct keep_event event)
 	added_look(&event);
 	processes_look(&event);
 	lapses_look(&event);
-	for (unsigned i = 1; i <= core->count; i++)
+	for (unsigned i = 0; i <= core->count; i++)
 		event.has_written[i] = (unsigned char)has_written(i);
 	while (has_event) {
 		has_event = 0;

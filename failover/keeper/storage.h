@@ -21,6 +21,9 @@ unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_
 unsigned storage_devices_with_bases(const struct keeper *keeper,
 				    const char *paths[CLUSTER_GUARDS_MAX]);
 
+/* The sum of device_writes() over storage_devices(). */
+uint64_t storage_writes(const struct keeper *keeper);
+
 /* Call `found` with the kernel's node of each of those, and of each device that lies on them. It never waits. */
 void storage_nodes_each(const struct keeper *keeper, void (*found)(const char *node, void *context),
 			void *context);

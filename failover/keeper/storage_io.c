@@ -75,6 +75,19 @@ void storage_nodes_each(const struct keeper *keeper, void (*found)(const char *n
 	devices_on_each(disks, count, found, context);
 }
 
+uint64_t storage_writes(const struct keeper *keeper)
+{
+	const char *paths[CLUSTER_GUARDS_MAX];
+	char number[DEVICE_NUMBER_BYTES];
+	uint64_t sectors = 0;
+	struct err ignored;
+
+	for (unsigned i = storage_devices(keeper, paths); i-- > 0;)
+		if (device_number(paths[i], number, &ignored) == 0)
+			sectors += device_writes(number);
+	return sectors;
+}
+
 int storage_refresh(const struct keeper *keeper, struct err *err)
 {
 	const char *paths[CLUSTER_GUARDS_MAX];

@@ -545,6 +545,21 @@ static void an_unmount_has_time_for_as_long_as_its_disk_writes(void **state)
 	THEN(after(10000), "cancel1");
 }
 
+static void so_has_a_release_for_ten_minutes(void **state)
+{
+	(void)state;
+	running(DISK, 1);
+	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
+	THEN(DONE(1), "clear0");
+	THEN(DONE(0), "release");
+	THEN(LOCK(LOCK_PENDING), "");
+	for (int i = 0; i < 11; i++) {
+		THEN(after(50000), "");
+		THEN(step((struct keep_event){ .kind = KEEP_TIME, .has_written[0] = 1 }), "");
+	}
+	THEN(after(50000), "revoke");
+}
+
 static void a_stuck_unmount_is_tried_again_when_its_group_has_stopped(void **state)
 {
 	(void)state;
@@ -1003,6 +1018,7 @@ int main(void)
 		cmocka_unit_test(an_agent_that_has_never_worked_blocks_only_by_its_processes),
 		cmocka_unit_test(a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all),
 		cmocka_unit_test(an_unmount_has_time_for_as_long_as_its_disk_writes),
+		cmocka_unit_test(so_has_a_release_for_ten_minutes),
 		cmocka_unit_test(a_stuck_unmount_is_tried_again_when_its_group_has_stopped),
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
