@@ -2,7 +2,6 @@
  *
  * mounts.c - finds the mounts of a device in all namespaces, and unmounts them; see mounts.h.
  */
-#include "host/file.h"
 #include "host/mounts_parts.h"
 
 #include <ctype.h>
@@ -28,6 +27,7 @@
 #include "host/btrfs.h"
 #include "host/clock.h"
 #include "host/daemon.h"
+#include "host/file.h"
 #include "host/fuse.h"
 #include "host/mounted.h"
 
@@ -608,14 +608,13 @@ void mounts_openers_end(const char *number, const char *node, int signal)
 			 signal, MOUNTS_OPEN);
 }
 
-void mounts_claimers_end(const char *number, const char *node, int signal,
-			 enum mounts_search search)
+void mounts_claimers_end(const char *number, const char *node, int signal, int ends_readers)
 {
 	const struct mounts it = { .number = number,
 				   .detached = node,
 				   .is_node = 1,
 				   .spares_daemons = 1,
-				   .spares_readers = search != MOUNTS_HIDDEN };
+				   .spares_readers = !ends_readers };
 
 	mounts_users_end(&it, signal, MOUNTS_OPEN);
 }

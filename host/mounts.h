@@ -59,9 +59,8 @@ void mounts_detached_end(const char *number, const char *point, int signal,
 void mounts_openers_end(const char *number, const char *node, int signal);
 
 /* For any device that a process may have opened exclusively, which /proc does not show. lockd and multipathd are spared.
- * So is who only reads, until the search is MOUNTS_HIDDEN. */
-void mounts_claimers_end(const char *number, const char *node, int signal,
-			 enum mounts_search search);
+ * So is who only reads, without `ends_readers`. */
+void mounts_claimers_end(const char *number, const char *node, int signal, int ends_readers);
 
 /* Before giving up: wait for those searches, 20 s at most. Returns whether there was one. */
 int mounts_searches_await(void);

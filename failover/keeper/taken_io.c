@@ -28,6 +28,8 @@ enum {
 	PLAIN_ROUNDS = 5,	/* the first of them, without a barrier */
 	SUSPICIOUS_ROUNDS = 10, /* the last of all */
 	DETACHED_ROUNDS = 5,	/* the last of those */
+	WRITING_MS = 45000,	/* at most, before the suspicious rounds */
+	QUIET_MS = 2000,	/* without a write; that ends it */
 };
 
 /* ---- the mark ---- */
@@ -208,7 +210,8 @@ static int copies_end(const struct taken *taken, int signal, enum mounts_search 
 }
 
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */
-static int remains_end(const struct taken *taken, int signal, enum mounts_search search)
+static int remains_end(const struct taken *taken, int signal, enum mounts_search search,
+		       int ends_readers)
 {
 	struct mounted stack[MOUNTED_MAX];
 	const struct mounted *own = taken_find(taken, stack, mounted_at(taken->point, stack));
@@ -219,9 +222,12 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 		if (!mounts_end(taken_number_shown(taken), NULL, signal, search) && signal) {
 			mounts_end("", &overlays, signal, search);
 			mounts_detached_end(taken->number, taken->point, signal, search);
-			/* An admin's fsck claims the device. A daemon of FUSE still writes its cache. */
-			if (taken->fuse == NO_FUSE)
-				mounts_claimers_end(taken->number, taken->source, signal, search);
+			/* An admin's fsck claims the device. So may a daemon of FUSE that he has started, which
+			 * still writes its cache. So they are killed last. */
+			if (taken->fuse == NO_FUSE &&
+			    (signal == SIGTERM || search == MOUNTS_HIDDEN))
+				mounts_claimers_end(taken->number, taken->source, signal,
+						    ends_readers);
 		}
 		return 1;
 	}
@@ -275,6 +281,24 @@ static int loop_check(const struct keeper *keeper, const struct taken *taken, st
 	return device_loop_check(node, LOOPS_WRITABLE, err);
 }
 
+/* All known users were killed. Who still writes is taken to write back, unless there is haste. */
+static void writer_await(const struct keeper *keeper, const struct taken *taken, uint64_t writes)
+{
+	const mono_t most = mono_add_ms(clock_now(), WRITING_MS);
+	mono_t until = clock_now();
+
+	while (mono_is_never(keeper->order.stop_by) && taken_may_be_used(taken)) {
+		const uint64_t before = writes;
+
+		writes = device_writes(taken->number);
+		if (writes != before)
+			until = mono_min(most, mono_add_ms(clock_now(), QUIET_MS));
+		if (mono_reached(clock_now(), until))
+			return;
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+}
+
 int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err)
 {
 	const uint64_t rounds = GRACE_ROUNDS +
@@ -282,13 +306,15 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 	enum mounts_search search = MOUNTS_OPEN;
 	const int log = log_open(O_WRONLY);
 	int signal = SIGTERM;
+	uint64_t writes = 0;
 
 	/* mounts_end() tells there whom it ends. */
 	dup2(log, STDERR_FILENO);
 	close(log);
 	mounts_spare(is_of_package);
 	for (uint64_t round = 0;
-	     remains_end(taken, signal, search) || loop_check(keeper, taken, err);
+	     remains_end(taken, signal, search, round + DETACHED_ROUNDS > rounds) ||
+	     loop_check(keeper, taken, err);
 	     round += !mounts_late()) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
@@ -296,6 +322,10 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 				       "and an NFS export, overlay, loop device or swap file on it",
 				       "%.200s: stays in use", taken->point);
 		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
+		if (round == GRACE_ROUNDS + PLAIN_ROUNDS)
+			writes = device_writes(taken->number);
+		if (round + SUSPICIOUS_ROUNDS == rounds && search != MOUNTS_HIDDEN)
+			writer_await(keeper, taken, writes);
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
 		if (round + SUSPICIOUS_ROUNDS >= rounds)
 			search = MOUNTS_HIDDEN;

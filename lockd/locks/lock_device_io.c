@@ -35,6 +35,13 @@
 
 enum { GRACE_MAX_MS = 2000, FREE_MS = 10000, AGAIN_MS = 100, DEPTH_MAX = 8 };
 
+/* Whom a try ends. Each includes those before it. */
+enum reach {
+	REACH_USERS,	/* of mounts */
+	REACH_COMING,	/* MOUNTS_COMING */
+	REACH_CLAIMERS, /* of a device without a mount, such as an fsck */
+};
+
 static void step_tell(char step)
 {
 	send(LOCK_DEVICE_STEPS_FD, &step, 1, MSG_NOSIGNAL);
@@ -81,7 +88,7 @@ static void holder_end(const char *folder, const char *name)
 	step_tell(LOCK_DEVICE_SEARCH);
 }
 
-static void device_try(const char *folder, int signal, int deep, unsigned depth);
+static void device_try(const char *folder, int signal, enum reach reach, unsigned depth);
 
 /* Of the mappings at FOLDER/BELOW, the first whose name matches. Returns whether there is one. */
 static int mapping_find(const char *folder, const char *below, const char *pattern,
@@ -103,7 +110,8 @@ static int mapping_find(const char *folder, const char *below, const char *patte
 
 /* A snapshot of LVM stands on ORIGIN-real and on its own NAME-cow. Once removed, it would miss the writes to its origin.
  * So the origin ends first. Returns whether it is still there. During a merge the origin itself stands on both. */
-static int origin_stays(const char *folder, const char *own, int signal, int deep, unsigned depth)
+static int origin_stays(const char *folder, const char *own, int signal, enum reach reach,
+			unsigned depth)
 {
 	char real[DM_NAME_LEN], name[DM_NAME_LEN], number[DEVICE_NUMBER_BYTES], origin[64];
 
@@ -115,13 +123,14 @@ static int origin_stays(const char *folder, const char *own, int signal, int dee
 	    strcmp(number, own) == 0)
 		return 0;
 	snprintf(origin, sizeof origin, "/sys/dev/block/%s", number);
-	device_try(origin, signal, deep, depth);
+	device_try(origin, signal, reach, depth);
 	holder_end(origin, name);
 	return access(origin, F_OK) == 0;
 }
 
 /* Each entry of `folder` that has the file `mark`. */
-static void inner_try(const char *folder, const char *mark, int signal, int deep, unsigned depth)
+static void inner_try(const char *folder, const char *mark, int signal, enum reach reach,
+		      unsigned depth)
 {
 	DIR *open = depth < DEPTH_MAX ? opendir(folder) : NULL;
 	const struct dirent *entry;
@@ -132,9 +141,9 @@ static void inner_try(const char *folder, const char *mark, int signal, int deep
 		snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
 		if (entry->d_name[0] == '.' || line_read(path, mark, number, sizeof number))
 			continue;
-		device_try(path, signal, deep, depth + 1);
+		device_try(path, signal, reach, depth + 1);
 		if (!device_is_mapped_partition(number) &&
-		    !origin_stays(path, number, signal, deep, depth + 1))
+		    !origin_stays(path, number, signal, reach, depth + 1))
 			holder_end(path, entry->d_name);
 	}
 	if (open)
@@ -142,7 +151,8 @@ static void inner_try(const char *folder, const char *mark, int signal, int deep
 }
 
 struct attempt {
-	int signal, deep;
+	int signal;
+	enum reach reach;
 	unsigned depth;
 };
 
@@ -153,7 +163,7 @@ static void loop_try(const char *name, int fd, void *context)
 	char folder[64];
 
 	snprintf(folder, sizeof folder, "/sys/block/%s", name);
-	device_try(folder, attempt->signal, attempt->deep, attempt->depth);
+	device_try(folder, attempt->signal, attempt->reach, attempt->depth);
 	if (fd < 0)
 		return;
 	step_tell(LOCK_DEVICE_DISK);
@@ -165,20 +175,38 @@ static void loop_try(const char *name, int fd, void *context)
 		daemon_log(DAEMON_WARN, "loop device %s: detached", name);
 }
 
-static void device_try(const char *folder, int signal, int deep, unsigned depth)
+static void claimers_end(const char *number, int signal)
 {
-	struct attempt attempt = { signal, deep, depth + 1 };
+	char node[DEVICE_NODE_BYTES];
+	struct err ignored;
+	int is_claimed;
+
+	if (device_is_below_another(number))
+		return;
+	step_tell(LOCK_DEVICE_DISK);
+	is_claimed = device_node(number, node) || device_is_free(node, &ignored) == RC_BUSY;
+	step_tell(LOCK_DEVICE_SEARCH);
+	if (is_claimed)
+		mounts_claimers_end(number, number, signal, signal == SIGKILL);
+}
+
+static void device_try(const char *folder, int signal, enum reach reach, unsigned depth)
+{
+	struct attempt attempt = { signal, reach, depth + 1 };
 	char holders[300], number[32];
 
 	/* Not by "dev": an NVMe controller has one too, and leads to its other disks. */
-	inner_try(folder, "partition", signal, deep, depth);
+	inner_try(folder, "partition", signal, reach, depth);
 	snprintf(holders, sizeof holders, "%.280s/holders", folder);
-	inner_try(holders, "dev", signal, deep, depth);
+	inner_try(holders, "dev", signal, reach, depth);
 	if (line_read(folder, "dev", number, sizeof number))
 		return;
 	if (depth < DEPTH_MAX)
 		device_loops_each(number, loop_try, &attempt);
-	mounts_end(number, NULL, signal, deep ? MOUNTS_COMING : MOUNTS_OPEN);
+	if (!mounts_end(number, NULL, signal,
+			reach && signal == SIGKILL ? MOUNTS_COMING : MOUNTS_OPEN) &&
+	    reach == REACH_CLAIMERS)
+		claimers_end(number, signal);
 }
 
 /* ---- all of it ---- */
@@ -240,10 +268,20 @@ static int device_check(const char *path, const char *number, uint64_t sequence,
 		       number);
 }
 
+static void claimers_try(const char *folder, uint32_t grace_ms)
+{
+	device_try(folder, SIGTERM, REACH_CLAIMERS, 0);
+	clock_sleep_until(mono_add_ms(clock_now(), grace_ms / 2));
+	device_try(folder, SIGKILL, REACH_CLAIMERS, 0);
+	clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	unmounts_wait();
+}
+
 static int device_free(const char *path, const char *number, uint64_t sequence, uint32_t grace_ms,
 		       struct err *err)
 {
 	const mono_t begin = clock_now(), kill_at = mono_add_ms(begin, grace_ms);
+	const uint64_t writes = device_writes(number);
 	int signal = 0, was_asked = 0, deep = 0, awaited = 0;
 	char folder[64];
 
@@ -264,13 +302,16 @@ static int device_free(const char *path, const char *number, uint64_t sequence, 
 		if (deep && mono_reached(now, mono_add_ms(begin, FREE_MS)) &&
 		    (awaited++ == 2 || !mounts_searches_await())) {
 			unmounts_wait();
+			/* One that writes may be a daemon of FUSE with a cache. The next try looks again. */
+			if (device_writes(number) - writes < DEVICE_PROGRESS_SECTORS)
+				claimers_try(folder, grace_ms);
 			if (device_check(path, number, sequence, err) != RC_BUSY)
 				return err->rc;
 			return err_set(err, RC_BUSY, "end what uses it, or reset this machine",
 				       "%s: is still in use", path);
 		}
 		deep = signal == SIGKILL && mono_reached(now, mono_add_ms(kill_at, grace_ms));
-		device_try(folder, signal, deep, 0);
+		device_try(folder, signal, deep ? REACH_COMING : REACH_USERS, 0);
 		clock_sleep_until(mono_add_ms(now, AGAIN_MS));
 		signal = mono_reached(now, kill_at) ? SIGKILL : was_asked ? 0 : SIGTERM;
 		was_asked = 1;

@@ -117,3 +117,12 @@ kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print
 	on a pgrep -xf 'sleep 901'
 	run ! grep -E 'lockd has ended|did not stop in order' "$NODES/log"
 }
+
+@test "so does the release of a guarded disk that no resource names" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	on a holdfast package add db -- sleep 900
+	on a sh -c '{ head -c 65536 /dev/zero; e2fsck -fy /dev/shared/db; } | sleep 901' &>/dev/null 3>&- &
+	eventually on a sh -c 'ls -l /proc/$(pidof e2fsck)/fd | grep shared/db'
+	on b holdfast package move db b
+	run ! grep -E 'lockd has ended|did not stop in order' "$NODES/log"
+}

@@ -944,3 +944,25 @@ stop_while_opens_fail() {
 	halt
 	logged 'python3. uses'
 }
+
+@test "a stop lets a claimer of the device write back, as a daemon of FUSE does" {
+	local one other first second
+	twins
+	start "fs_name $one" "fs_directory /run/$P"
+	await 'running*'
+	inside umount "/run/$P"
+	inside setsid -f python3 -Sc "
+import os, signal, time
+disk = os.open('$one', os.O_EXCL | os.O_RDWR | os.O_SYNC)
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+os.mkdir('$T/began')
+signal.sigwait([signal.SIGTERM])
+for _ in range(120):
+    os.pwrite(disk, bytes(512), 0)
+    time.sleep(0.1)
+os.mkdir('$T/written')" &>/dev/null 3>&-
+	eventually test -e "$T/began"
+	exec {first}<&- {second}<&-
+	halt
+	[ -e "$T/written" ]
+}
