@@ -75,6 +75,8 @@ restored_after() {
 	must a package-apply '"texts":["package_name web\nnode_name a\nservice_name web\nservice_cmd /bin/sleep 901\n"]'
 	must c run
 	eventually db_says c '.nodes[] | select(.name == "c") | .leftovers'
+	# Turns and requests alternate, so c has dealt with the report by then.
+	for _ in 1 2 3; do on c holdfast package stop db || true; done
 	eventually on a sh -c 'holdfast package why web | grep "vouch for its end"'
 	nodes ask c packages-by-hand | jq -e .checksums.db
 	run ! on a pgrep -xf '/bin/sleep 901'
