@@ -183,6 +183,20 @@ uint64_t device_writes(const char *number)
 	return field;
 }
 
+int device_is_written_back(struct device_flow *flow, const char *number)
+{
+	enum { QUIET_MS = 2000, WRITING_MS = 40000 };
+	const uint64_t writes = device_writes(number);
+	const mono_t now = clock_now();
+
+	if (!flow->most.ns)
+		flow->most = mono_add_ms(now, WRITING_MS);
+	if (!flow->until.ns || writes != flow->writes)
+		flow->until = mono_min(flow->most, mono_add_ms(now, QUIET_MS));
+	flow->writes = writes;
+	return mono_before(now, flow->until);
+}
+
 int device_is_part_of(dev_t part, const char *number)
 {
 	char own[DEVICE_NUMBER_BYTES], text[DEVICE_NUMBER_BYTES];

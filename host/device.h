@@ -52,8 +52,14 @@ int device_is_gone(const char *number, uint64_t sequence);
 /* How many sectors of 512 bytes it has written. 0: unknown. This call never waits. */
 uint64_t device_writes(const char *number);
 
-/* 1 MiB. Less may be a heartbeat, as of ext4's mmp. */
-enum { DEVICE_PROGRESS_SECTORS = 2048 };
+struct device_flow {
+	uint64_t writes;
+	mono_t until, most;
+};
+
+/* Might somebody still write back, such as a daemon of FUSE? Ask often, at first with a `flow` of zeros.
+ * It says yes for 2 s after the first call and after each write, and for 40 s at most. */
+int device_is_written_back(struct device_flow *flow, const char *number);
 
 /* Is `part` this device, or a partition of it? This call never waits. */
 int device_is_part_of(dev_t part, const char *number);

@@ -445,7 +445,10 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 		err_set(&err, RC_INTERNAL, "make room there", "%s cannot be written",
 			keeper->folder);
 	} else if (group_begin(&err) == 0) {
-		result.outcome = item ? call_make(keeper, core, item, &err)
+		struct keeper own = *keeper;
+
+		own.may_wait = it->call == CALL_STOP && keep_may_drain(core);
+		result.outcome = item ? call_make(&own, core, item, &err)
 				      : package_clear(keeper, core, &err);
 	}
 	if (result.outcome != OUTCOME_DONE)

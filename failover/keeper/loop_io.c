@@ -220,12 +220,14 @@ static uint64_t stop_writes(unsigned item)
 	return 0;
 }
 
+/* Is that 1 MiB more? Less may be a heartbeat, as of ext4's mmp. */
 static int has_written(unsigned item)
 {
+	enum { LEAST_SECTORS = 2048 };
 	static uint64_t seen[KEEP_ITEMS];
 	const uint64_t sectors = stop_writes(item);
 
-	if (!sectors || sectors - seen[item] < DEVICE_PROGRESS_SECTORS)
+	if (!sectors || sectors - seen[item] < LEAST_SECTORS)
 		return 0;
 	seen[item] = sectors;
 	return 1;

@@ -28,8 +28,7 @@ enum {
 	PLAIN_ROUNDS = 5,	/* the first of them, without a barrier */
 	SUSPICIOUS_ROUNDS = 10, /* the last of all */
 	DETACHED_ROUNDS = 5,	/* the last of those */
-	WRITING_MS = 45000,	/* at most, before the suspicious rounds */
-	QUIET_MS = 2000,	/* without a write; that ends it */
+	HURRY_MS = 15000,
 };
 
 /* ---- the mark ---- */
@@ -209,9 +208,12 @@ static int copies_end(const struct taken *taken, int signal, enum mounts_search 
 	return taken->has_copies && only.origin && mounts_end(number, &only, signal, search) > 0;
 }
 
+/* Who is ended, of those who have the device itself open. */
+enum claimers { CLAIMERS_NONE, CLAIMERS_WRITING, CLAIMERS_ALL };
+
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */
 static int remains_end(const struct taken *taken, int signal, enum mounts_search search,
-		       int ends_readers)
+		       enum claimers claimers)
 {
 	struct mounted stack[MOUNTED_MAX];
 	const struct mounted *own = taken_find(taken, stack, mounted_at(taken->point, stack));
@@ -222,12 +224,10 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 		if (!mounts_end(taken_number_shown(taken), NULL, signal, search) && signal) {
 			mounts_end("", &overlays, signal, search);
 			mounts_detached_end(taken->number, taken->point, signal, search);
-			/* An admin's fsck claims the device. So may a daemon of FUSE that he has started, which
-			 * still writes its cache. So they are killed last. */
-			if (taken->fuse == NO_FUSE &&
-			    (signal == SIGTERM || search == MOUNTS_HIDDEN))
+			/* An admin's fsck claims the device. A daemon of FUSE still writes its cache. */
+			if (taken->fuse == NO_FUSE && claimers)
 				mounts_claimers_end(taken->number, taken->source, signal,
-						    ends_readers);
+						    claimers == CLAIMERS_ALL);
 		}
 		return 1;
 	}
@@ -281,22 +281,18 @@ static int loop_check(const struct keeper *keeper, const struct taken *taken, st
 	return device_loop_check(node, LOOPS_WRITABLE, err);
 }
 
-/* All known users were killed. Who still writes is taken to write back, unless there is haste. */
-static void writer_await(const struct keeper *keeper, const struct taken *taken, uint64_t writes)
+/* Rounds are slow among many processes, and the call has a deadline. So the last ones come by the clock too. */
+static uint64_t round_next(uint64_t round, uint64_t suspicious, mono_t *hurry_at, int is_written)
 {
-	const mono_t most = mono_add_ms(clock_now(), WRITING_MS);
-	mono_t until = clock_now();
-
-	while (mono_is_never(keeper->order.stop_by) && taken_may_be_used(taken)) {
-		const uint64_t before = writes;
-
-		writes = device_writes(taken->number);
-		if (writes != before)
-			until = mono_min(most, mono_add_ms(clock_now(), QUIET_MS));
-		if (mono_reached(clock_now(), until))
-			return;
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	if (mounts_late()) {
+		*hurry_at = mono_add_ms(clock_now(), HURRY_MS);
+		return round;
 	}
+	if (round <= GRACE_ROUNDS + PLAIN_ROUNDS || round >= suspicious)
+		return round + 1;
+	if (is_written)
+		return round;
+	return mono_reached(clock_now(), *hurry_at) ? suspicious : round + 1;
 }
 
 int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err)
@@ -305,27 +301,28 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 				KILL_ROUNDS * ((uint64_t)keeper->package->umount_retries + 1);
 	enum mounts_search search = MOUNTS_OPEN;
 	const int log = log_open(O_WRONLY);
-	int signal = SIGTERM;
-	uint64_t writes = 0;
+	mono_t hurry_at = mono_add_ms(clock_now(), HURRY_MS);
+	enum claimers claimers = CLAIMERS_WRITING;
+	struct device_flow flow = { 0 };
+	int signal = SIGTERM, is_written = 0;
 
 	/* mounts_end() tells there whom it ends. */
 	dup2(log, STDERR_FILENO);
 	close(log);
 	mounts_spare(is_of_package);
 	for (uint64_t round = 0;
-	     remains_end(taken, signal, search, round + DETACHED_ROUNDS > rounds) ||
-	     loop_check(keeper, taken, err);
-	     round += !mounts_late()) {
+	     remains_end(taken, signal, search, claimers) || loop_check(keeper, taken, err);
+	     round = round_next(round, rounds - SUSPICIOUS_ROUNDS, &hurry_at, is_written)) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
 				       "see whether its disk answers; look for a mount above it, "
 				       "and an NFS export, overlay, loop device or swap file on it",
 				       "%.200s: stays in use", taken->point);
 		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
-		if (round == GRACE_ROUNDS + PLAIN_ROUNDS)
-			writes = device_writes(taken->number);
-		if (round + SUSPICIOUS_ROUNDS == rounds && search != MOUNTS_HIDDEN)
-			writer_await(keeper, taken, writes);
+		is_written = keeper->may_wait && device_is_written_back(&flow, taken->number);
+		claimers = round + DETACHED_ROUNDS >= rounds	   ? CLAIMERS_ALL
+			   : is_written && search != MOUNTS_HIDDEN ? CLAIMERS_NONE
+								   : CLAIMERS_WRITING;
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
 		if (round + SUSPICIOUS_ROUNDS >= rounds)
 			search = MOUNTS_HIDDEN;

@@ -175,25 +175,26 @@ static void loop_try(const char *name, int fd, void *context)
 		daemon_log(DAEMON_WARN, "loop device %s: detached", name);
 }
 
-static void claimers_end(const char *number, int signal)
+/* By something other than a device above it. Without a node it may be. */
+static int is_claimed(const char *number)
 {
 	char node[DEVICE_NODE_BYTES];
 	struct err ignored;
-	int is_claimed;
+	int is_busy;
 
 	if (device_is_below_another(number))
-		return;
+		return 0;
 	step_tell(LOCK_DEVICE_DISK);
-	is_claimed = device_node(number, node) || device_is_free(node, &ignored) == RC_BUSY;
+	is_busy = device_node(number, node) || device_is_free(node, &ignored) == RC_BUSY;
 	step_tell(LOCK_DEVICE_SEARCH);
-	if (is_claimed)
-		mounts_claimers_end(number, number, signal, signal == SIGKILL);
+	return is_busy;
 }
 
 static void device_try(const char *folder, int signal, enum reach reach, unsigned depth)
 {
 	struct attempt attempt = { signal, reach, depth + 1 };
-	char holders[300], number[32];
+	const enum mounts_search search = reach && signal == SIGKILL ? MOUNTS_COMING : MOUNTS_OPEN;
+	char holders[300], number[32], name[48];
 
 	/* Not by "dev": an NVMe controller has one too, and leads to its other disks. */
 	inner_try(folder, "partition", signal, reach, depth);
@@ -203,10 +204,12 @@ static void device_try(const char *folder, int signal, enum reach reach, unsigne
 		return;
 	if (depth < DEPTH_MAX)
 		device_loops_each(number, loop_try, &attempt);
-	if (!mounts_end(number, NULL, signal,
-			reach && signal == SIGKILL ? MOUNTS_COMING : MOUNTS_OPEN) &&
-	    reach == REACH_CLAIMERS)
-		claimers_end(number, signal);
+	if (mounts_end(number, NULL, signal, search) || !signal || !is_claimed(number))
+		return;
+	snprintf(name, sizeof name, "device %s", number);
+	mounts_detached_end(number, name, signal, search);
+	if (reach == REACH_CLAIMERS)
+		mounts_claimers_end(number, name, signal, signal == SIGKILL);
 }
 
 /* ---- all of it ---- */
@@ -271,8 +274,10 @@ static int device_check(const char *path, const char *number, uint64_t sequence,
 static void claimers_try(const char *folder, uint32_t grace_ms)
 {
 	device_try(folder, SIGTERM, REACH_CLAIMERS, 0);
+	mounts_searches_await();
 	clock_sleep_until(mono_add_ms(clock_now(), grace_ms / 2));
 	device_try(folder, SIGKILL, REACH_CLAIMERS, 0);
+	mounts_searches_await();
 	clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	unmounts_wait();
 }
@@ -281,7 +286,7 @@ static int device_free(const char *path, const char *number, uint64_t sequence, 
 		       struct err *err)
 {
 	const mono_t begin = clock_now(), kill_at = mono_add_ms(begin, grace_ms);
-	const uint64_t writes = device_writes(number);
+	struct device_flow flow = { 0 };
 	int signal = 0, was_asked = 0, deep = 0, awaited = 0;
 	char folder[64];
 
@@ -299,12 +304,11 @@ static int device_free(const char *path, const char *number, uint64_t sequence, 
 			return err->rc;
 		/* However slow the steps are, the last one is taken. A slow search may be of an earlier step, so
 		 * another may follow it, and then the unmount. */
-		if (deep && mono_reached(now, mono_add_ms(begin, FREE_MS)) &&
+		if (!device_is_written_back(&flow, number) && deep &&
+		    mono_reached(now, mono_add_ms(begin, FREE_MS)) &&
 		    (awaited++ == 2 || !mounts_searches_await())) {
 			unmounts_wait();
-			/* One that writes may be a daemon of FUSE with a cache. The next try looks again. */
-			if (device_writes(number) - writes < DEVICE_PROGRESS_SECTORS)
-				claimers_try(folder, grace_ms);
+			claimers_try(folder, grace_ms);
 			if (device_check(path, number, sequence, err) != RC_BUSY)
 				return err->rc;
 			return err_set(err, RC_BUSY, "end what uses it, or reset this machine",

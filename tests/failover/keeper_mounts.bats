@@ -932,10 +932,10 @@ stop_while_opens_fail() {
 	is_gone 'sleep 1091'
 }
 
-@test "a stop ends a reader that claims the device, as btrfs check does" {
+@test "a stop ends a reader that claims the device, as btrfs check does, however many tries are left" {
 	local one other first second
 	twins
-	start "fs_name $one" "fs_directory /run/$P"
+	start "fs_name $one" "fs_directory /run/$P" 'fs_umount_retry_count 100'
 	await 'running*'
 	inside umount "/run/$P"
 	inside setsid -f python3 -Sc "import os, time; os.open('$one', os.O_EXCL); os.mkdir('$T/began'); time.sleep(300)" &>/dev/null 3>&-

@@ -550,3 +550,20 @@ crashed_for_a_lease() {
 	free_on_b
 	logged a "$dir/point: unmounted"
 }
+
+@test "a process that claims the device may write back, and is ended then" {
+	python3 -S - "$device" 3>&- <<-'PY' &
+		import os, sys, time
+		disk = os.open(sys.argv[1], os.O_EXCL | os.O_RDWR | os.O_SYNC)
+		os.mkdir("began")
+		for _ in range(140):
+		    os.pwrite(disk, bytes(512), 0)
+		    time.sleep(0.1)
+		os.mkdir("written")
+		time.sleep(1000)
+	PY
+	others+=("$!")
+	eventually test -e began
+	"$HOLDFAST_BIN/lockd" --free "$device"
+	[ -e written ]
+}
