@@ -54,6 +54,7 @@ static struct {
 	int is_ejected, is_recalled;
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
 	int is_written; /* `lockd --free` has succeeded since the wish */
+	int was_busy;	/* a device, when that began */
 	struct err why;
 	int events, timer; /* an epoll descriptor, and a timerfd in it */
 	struct rpc_client *link;
@@ -170,10 +171,11 @@ static int devices_are_written(void)
 {
 	const char *paths[CLUSTER_GUARDS_MAX];
 
-	if (!devices_are_free())
-		try_in(AGAIN_MS);
-	else if (!hold.is_written && devices_present(paths))
+	hold.was_busy = !devices_are_free();
+	if ((hold.was_busy || !hold.is_written) && devices_present(paths))
 		tool_begin("free");
+	else if (hold.was_busy)
+		try_in(AGAIN_MS);
 	else
 		return 1;
 	return 0;
@@ -357,9 +359,9 @@ static void tool_ended(int is_done)
 {
 	const int was_free = strcmp(hold.asked, "free") == 0;
 
-	if (was_free && (is_done || hold.mark < MARK_DETACHED)) {
+	if (was_free && (is_done || hold.was_busy || hold.mark < MARK_DETACHED)) {
 		hold.is_written = is_done;
-		try_in(is_done ? 0 : ORDER_MS);
+		try_in(!is_done ? ORDER_MS : hold.was_busy ? AGAIN_MS : 0);
 		return;
 	}
 	/* S10: with its key on the disks, this node counts as ejected once another takes them. */
@@ -447,7 +449,8 @@ static int tool_start(void)
 static void tool_begin(const char *deed)
 {
 	hold.asked = deed;
-	err_set(&hold.why, RC_BUSY, NULL, "lockd is still to %s the disks", deed);
+	if (!hold.was_busy)
+		err_set(&hold.why, RC_BUSY, NULL, "lockd is still to %s the disks", deed);
 	if (!storage_guards(hold.keeper))
 		tool_ended(1);
 	else if (tool_start())
@@ -545,7 +548,7 @@ static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err
 	hold.keeper = keeper;
 	hold.is_left = wish == WISH_REVOKE && hold.wish != WISH_RELEASE;
 	hold.wish = wish;
-	hold.is_written = 0;
+	hold.is_written = hold.was_busy = 0;
 	storage_marked(keeper, NULL, mark, sizeof mark);
 	for (hold.mark = MARKS - 1; hold.mark && strcmp(mark, marks[hold.mark]) != 0;)
 		hold.mark--;

@@ -126,3 +126,22 @@ kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print
 	on b holdfast package move db b
 	run ! grep -E 'lockd has ended|did not stop in order' "$NODES/log"
 }
+
+@test "a mount by hand ends with the package: after umount -l, without lockd, and in a stop by hand" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	on a holdfast package add db -- sleep 900
+	on a mount --mkdir /dev/shared/db /run/db
+	on a sh -c 'cd /run/db && setsid -f sleep 901' &>/dev/null 3>&-
+	on a umount -l /run/db
+	on b holdfast package move db b
+	on b mount --mkdir /dev/shared/db /run/db
+	nodes kill b lockd
+	on b holdfast package stop db
+	nodes start b lockd
+	eventually on a holdfast package start -n a db
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	on a mount /dev/shared/db /run/db
+	on a holdfast package give-back --stop db
+	run ! grep 'did not stop in order' "$NODES/log"
+}

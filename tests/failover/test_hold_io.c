@@ -126,7 +126,10 @@ static void the_lock_stays_while_its_disk_is_in_use(void **state)
 static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 {
 	static const struct package package = { .name = "db" };
-	static const struct keeper keeper = { .package = &package, .group = "group" };
+	static const struct cluster_conf conf;
+	static const struct keeper keeper = { .package = &package,
+					      .conf = &conf,
+					      .group = "group" };
 	static const char *const marks[] = { "detached", "by hand" };
 	struct err why;
 
@@ -136,9 +139,14 @@ static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 		is_mounted = 1;
 		hold_release(&keeper);
 		assert_int_equal(news_await(), HOLD_RELEASING);
-		assert_int_equal(hold_look(&why), HOLD_RELEASING);
-		assert_string_equal(why.text, "/dev/null: is in use");
+		/* Neither a tool that fails nor one that says "done" ends that. */
+		for (frees = 0; frees < 6;)
+			assert_int_equal(news_await(), HOLD_RELEASING);
 		assert_string_equal(mark, marks[i]);
+		is_mounted = 0;
+		while (news_await() == HOLD_RELEASING)
+			;
+		assert_int_equal(hold_look(&why), HOLD_NONE);
 	}
 }
 
