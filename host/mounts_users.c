@@ -377,6 +377,7 @@ static struct search {
 	pid_t pid;
 	uid_t uid;
 	char number[DEVICE_NUMBER_BYTES];
+	int is_node; /* for the device itself, and not for its files */
 	pid_t barrier;
 } searches[SEARCHES_MAX];
 static size_t searches_count;
@@ -387,6 +388,7 @@ static int is_searching(const struct ending *ending, pid_t pid, uid_t uid)
 	for (size_t i = 0; i < searches_count; i++)
 		if (searches[i].pid == pid ||
 		    (searches[i].uid == uid && searches[i].barrier == ending->barrier &&
+		     searches[i].is_node == ending->mounts->is_node &&
 		     strcmp(searches[i].number, ending->mounts->number) == 0))
 			return 1;
 	return 0;
@@ -453,6 +455,7 @@ static void search_begin(const struct ending *ending, size_t from, size_t to)
 	}
 	searches[searches_count] = (struct search){ .pid = child,
 						    .uid = ending->suspects[from].uid,
+						    .is_node = ending->mounts->is_node,
 						    .barrier = ending->barrier };
 	snprintf(searches[searches_count++].number, DEVICE_NUMBER_BYTES, "%s",
 		 ending->mounts->number);
