@@ -271,55 +271,102 @@ static int device_check(const char *path, const char *number, uint64_t sequence,
 		       number);
 }
 
-static void claimers_try(const char *folder, uint32_t grace_ms)
+/* One of the devices to free. Their list ends with one without a path. */
+struct target {
+	const char *path;
+	char number[DEVICE_NUMBER_BYTES], folder[64];
+	uint64_t sequence;
+	struct device_flow flow;
+	struct err err; /* RC_BUSY: it is still to be freed */
+};
+
+static void target_read(struct target *it, const char *device)
 {
-	device_try(folder, SIGTERM, REACH_CLAIMERS, 0);
+	it->sequence = lock_device_parse(device, it->number);
+	it->path = strchr(device, '/') ?: device;
+	if (it->path[0] != '/')
+		err_set(&it->err, RC_CONFIG, NULL, "%s: is no absolute path", device);
+	else if (access("/sys/dev/block", F_OK) != 0)
+		err_set(&it->err, RC_UNREACHABLE, "mount sysfs", "%s: its users cannot be seen",
+			it->path);
+	else if (it->number[0] || device_number(it->path, it->number, &it->err) == 0)
+		it->err.rc = RC_BUSY;
+	snprintf(it->folder, sizeof it->folder, "/sys/dev/block/%s", it->number);
+}
+
+/* Returns whether one is still busy. */
+static int targets_check(struct target *all)
+{
+	int is_busy = 0;
+
+	for (struct target *it = all; it->path; it++) {
+		if (it->err.rc != RC_BUSY)
+			continue;
+		/* A device that has vanished takes no writes. */
+		if (access(it->folder, F_OK) != 0)
+			it->err.rc = 0;
+		else if (device_check(it->path, it->number, it->sequence, &it->err) == RC_BUSY)
+			err_set(&it->err, RC_BUSY, "end what uses it, or reset this machine",
+				"%s: is still in use", it->path);
+		is_busy |= it->err.rc == RC_BUSY;
+	}
+	return is_busy;
+}
+
+static int targets_are_written_back(struct target *all)
+{
+	int is_written = 0;
+
+	for (struct target *it = all; it->path; it++)
+		is_written |= it->err.rc == RC_BUSY &&
+			      device_is_written_back(&it->flow, it->number);
+	return is_written;
+}
+
+static void targets_try(const struct target *all, int signal, enum reach reach)
+{
+	for (const struct target *it = all; it->path; it++)
+		if (it->err.rc == RC_BUSY)
+			device_try(it->folder, signal, reach, 0);
+}
+
+static void claimers_try(struct target *all, uint32_t grace_ms)
+{
+	targets_try(all, SIGTERM, REACH_CLAIMERS);
 	mounts_searches_await();
 	clock_sleep_until(mono_add_ms(clock_now(), grace_ms / 2));
-	device_try(folder, SIGKILL, REACH_CLAIMERS, 0);
+	targets_try(all, SIGKILL, REACH_CLAIMERS);
 	mounts_searches_await();
 	clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	unmounts_wait();
+	targets_check(all);
 }
 
-static int device_free(const char *path, const char *number, uint64_t sequence, uint32_t grace_ms,
-		       struct err *err)
+/* Each step is taken on all devices together, so that their times do not add up. */
+static void targets_free(struct target *all, uint32_t grace_ms)
 {
 	const mono_t begin = clock_now(), kill_at = mono_add_ms(begin, grace_ms);
-	struct device_flow flow = { 0 };
 	int signal = 0, was_asked = 0, deep = 0, awaited = 0;
-	char folder[64];
 
-	if (access("/sys/dev/block", F_OK) != 0)
-		return err_set(err, RC_UNREACHABLE, "mount sysfs", "%s: its users cannot be seen",
-			       path);
-	snprintf(folder, sizeof folder, "/sys/dev/block/%s", number);
-	for (;;) {
-		mono_t now = clock_now();
+	do {
+		const mono_t now = clock_now();
 
-		/* A device that has vanished takes no writes. */
-		if (access(folder, F_OK) != 0)
-			return err->rc = 0;
-		if (device_check(path, number, sequence, err) != RC_BUSY)
-			return err->rc;
 		/* However slow the steps are, the last one is taken. A slow search may be of an earlier step, so
 		 * another may follow it, and then the unmount. */
-		if (!device_is_written_back(&flow, number) && deep &&
+		if (!targets_are_written_back(all) && deep &&
 		    mono_reached(now, mono_add_ms(begin, FREE_MS)) &&
 		    (awaited++ == 2 || !mounts_searches_await())) {
 			unmounts_wait();
-			claimers_try(folder, grace_ms);
-			if (device_check(path, number, sequence, err) != RC_BUSY)
-				return err->rc;
-			return err_set(err, RC_BUSY, "end what uses it, or reset this machine",
-				       "%s: is still in use", path);
+			if (targets_check(all))
+				claimers_try(all, grace_ms);
+			return;
 		}
 		deep = signal == SIGKILL && mono_reached(now, mono_add_ms(kill_at, grace_ms));
-		device_try(folder, signal, deep ? REACH_COMING : REACH_USERS, 0);
+		targets_try(all, signal, deep ? REACH_COMING : REACH_USERS);
 		clock_sleep_until(mono_add_ms(now, AGAIN_MS));
-		signal = mono_reached(now, kill_at) ? SIGKILL : was_asked ? 0 : SIGTERM;
+		signal = !was_asked ? SIGTERM : mono_reached(now, kill_at) ? SIGKILL : 0;
 		was_asked = 1;
-	}
+	} while (targets_check(all));
 }
 
 /* The path leads to another device than at the grant. The command may have used that one too (S11). But it
@@ -362,28 +409,33 @@ int lock_devices_free(char *const *devices, uint32_t lease_ms)
 {
 	const uint32_t grace_ms = lease_ms / 4 < GRACE_MAX_MS ? lease_ms / 4 : GRACE_MAX_MS;
 	const struct sched_param plain = { 0 };
+	struct target *all;
+	size_t count = 0;
 	int status = 0;
 
 	/* The next lockd may give the device to another command. */
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	/* lockd's own priority is for the heartbeat. */
 	sched_setscheduler(0, SCHED_OTHER, &plain);
-	for (; *devices; devices++) {
-		char number[DEVICE_NUMBER_BYTES];
-		const uint64_t sequence = lock_device_parse(*devices, number);
-		const char *path = strchr(*devices, '/');
-		struct err err = { .rc = 0 };
+	while (devices[count])
+		count++;
+	all = calloc(count + 1, sizeof *all);
+	if (!all)
+		abort();
+	for (size_t i = 0; i < count; i++)
+		target_read(&all[i], devices[i]);
+	if (targets_check(all))
+		targets_free(all, grace_ms);
+	for (struct target *it = all; it->path; it++) {
+		struct err *err = &it->err;
 
-		if (!path)
-			err_set(&err, RC_CONFIG, NULL, "%s: is no absolute path", *devices);
-		else if (number[0] || device_number(path, number, &err) == 0)
-			device_free(path, number, sequence, grace_ms, &err);
-		if (err.rc == 0)
-			successor_check(path, number, &err);
-		if (err.rc == 0)
+		if (err->rc == 0)
+			successor_check(it->path, it->number, err);
+		if (err->rc == 0)
 			continue;
-		daemon_log(DAEMON_FAULT, "%s%s%s", err.text, err.next[0] ? "; " : "", err.next);
+		daemon_log(DAEMON_FAULT, "%s%s%s", err->text, err->next[0] ? "; " : "", err->next);
 		status = 1;
 	}
+	free(all);
 	return status;
 }

@@ -567,3 +567,19 @@ crashed_for_a_lease() {
 	"$HOLDFAST_BIN/lockd" --free "$device"
 	[ -e written ]
 }
+
+@test "all devices take each step together, and a reader that claims one is killed in the end" {
+	truncate -s 1M second
+	spare=$(losetup --find --show second)
+	claim() {
+		python3 -Sc "import os, signal, time
+signal.signal(signal.SIGTERM, signal.SIG_IGN)
+os.open('$1', os.O_EXCL | os.$2); os.mkdir('$2'); time.sleep(1000)" 3>&- &
+		others+=("$!")
+		eventually test -e "$2"
+	}
+	claim "$device" O_RDONLY
+	claim "$spare" O_RDWR
+	run -0 "$HOLDFAST_BIN/lockd" --free "$device" "$spare"
+	[[ $output == *SIGTERM*killed*killed* ]]
+}
