@@ -54,7 +54,6 @@ static struct {
 	int is_ejected, is_recalled;
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
 	int is_written; /* `lockd --free` has succeeded since the wish */
-	int was_busy;	/* a device, when that began */
 	struct err why;
 	int events, timer; /* an epoll descriptor, and a timerfd in it */
 	struct rpc_client *link;
@@ -170,11 +169,11 @@ static void tool_begin(const char *deed);
 static int devices_are_written(void)
 {
 	const char *paths[CLUSTER_GUARDS_MAX];
+	const int is_busy = !devices_are_free();
 
-	hold.was_busy = !devices_are_free();
-	if ((hold.was_busy || !hold.is_written) && devices_present(paths))
+	if ((is_busy || !hold.is_written) && devices_present(paths))
 		tool_begin("free");
-	else if (hold.was_busy)
+	else if (is_busy)
 		try_in(AGAIN_MS);
 	else
 		return 1;
@@ -191,6 +190,9 @@ static void group_give_up(void)
 /* S11: lockd may not have known of the package. */
 static void release_finish(void)
 {
+	link_close();
+	if (hold.mark >= MARK_DETACHED && !devices_are_written())
+		return;
 	if (hold.mark != MARK_NONE && !devices_are_free()) {
 		try_in(AGAIN_MS);
 		return;
@@ -357,15 +359,14 @@ static void link_read(void)
 
 static void tool_ended(int is_done)
 {
-	const int was_free = strcmp(hold.asked, "free") == 0;
-
-	if (was_free && (is_done || hold.was_busy || hold.mark < MARK_DETACHED)) {
+	/* S5, S11: no release ends before that has succeeded. */
+	if (strcmp(hold.asked, "free") == 0) {
 		hold.is_written = is_done;
-		try_in(!is_done ? ORDER_MS : hold.was_busy ? AGAIN_MS : 0);
+		try_in(is_done && devices_are_free() ? 0 : ORDER_MS);
 		return;
 	}
 	/* S10: with its key on the disks, this node counts as ejected once another takes them. */
-	if (was_free || strcmp(hold.asked, "release") == 0) {
+	if (strcmp(hold.asked, "release") == 0) {
 		if (is_done) {
 			mark_set(MARK_NONE);
 			group_give_up();
@@ -449,7 +450,7 @@ static int tool_start(void)
 static void tool_begin(const char *deed)
 {
 	hold.asked = deed;
-	if (!hold.was_busy)
+	if (strcmp(deed, "free") != 0 || devices_are_free())
 		err_set(&hold.why, RC_BUSY, NULL, "lockd is still to %s the disks", deed);
 	if (!storage_guards(hold.keeper))
 		tool_ended(1);
@@ -548,7 +549,7 @@ static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err
 	hold.keeper = keeper;
 	hold.is_left = wish == WISH_REVOKE && hold.wish != WISH_RELEASE;
 	hold.wish = wish;
-	hold.is_written = hold.was_busy = 0;
+	hold.is_written = 0;
 	storage_marked(keeper, NULL, mark, sizeof mark);
 	for (hold.mark = MARKS - 1; hold.mark && strcmp(mark, marks[hold.mark]) != 0;)
 		hold.mark--;

@@ -29,12 +29,12 @@
 enum { PATIENCE_MS = 60000 };
 
 static char mark[16] = "held", packages[] = "/tmp/hold.XXXXXX", own[64];
-static int is_mounted = 1, is_full, has_loop, frees;
+static int is_mounted = 1, is_full, has_loop, frees, refusals;
 
-/* The tool fails once, and then prints "done". */
+/* The tool fails once, and then prints "done", unless there are `refusals` left. */
 int program_find(const char *name, char path[PATH_MAX], struct err *err)
 {
-	static const char script[] = "#!/bin/sh\necho done\n";
+	const char *script = refusals-- > 0 ? "#!/bin/sh\necho no\n" : "#!/bin/sh\necho done\n";
 	const int fd = memfd_create("lockd", 0);
 
 	(void)name, (void)err;
@@ -140,7 +140,7 @@ static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 		hold_release(&keeper);
 		assert_int_equal(news_await(), HOLD_RELEASING);
 		/* Neither a tool that fails nor one that says "done" ends that. */
-		for (frees = 0; frees < 6;)
+		for (frees = 0; frees < 4;)
 			assert_int_equal(news_await(), HOLD_RELEASING);
 		assert_string_equal(mark, marks[i]);
 		is_mounted = 0;
@@ -148,6 +148,25 @@ static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 			;
 		assert_int_equal(hold_look(&why), HOLD_NONE);
 	}
+}
+
+static void a_free_that_fails_ends_no_release(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct cluster_conf conf;
+	static const struct keeper keeper = { .package = &package,
+					      .conf = &conf,
+					      .group = "group" };
+
+	(void)state;
+	snprintf(mark, sizeof mark, "detached");
+	is_mounted = 0;
+	refusals = 2;
+	hold_release(&keeper);
+	while (news_await() == HOLD_RELEASING)
+		;
+	assert_true(refusals < 0);
+	assert_string_equal(mark, "");
 }
 
 static void the_tool_of_a_former_keeper_ends_before_the_next_begins(void **state)
@@ -339,6 +358,7 @@ int main(void)
 		cmocka_unit_test(the_lock_stays_while_its_disk_is_in_use),
 		cmocka_unit_test(a_release_without_lockd_waits_for_the_disk_too),
 		cmocka_unit_test(a_release_that_lockd_confirms_waits_for_the_disk_too),
+		cmocka_unit_test(a_free_that_fails_ends_no_release),
 		cmocka_unit_test(the_tool_of_a_former_keeper_ends_before_the_next_begins),
 		cmocka_unit_test(only_the_first_keeper_takes_disks_by_hand),
 		cmocka_unit_test(the_next_keeper_only_resumes),
