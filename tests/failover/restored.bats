@@ -51,7 +51,10 @@ restored_after() {
 	logged a 'nothing starts on a: package db runs detached on c, from a file'
 	run ! on a pgrep -xf 'sleep 900'
 	on c holdfast package give-back --stop db
-	eventually on a pgrep -xf 'sleep 900'
+	# Whoever has asked during the stop has logged the copy, and only its node can tell its end.
+	await a '.lost == []'
+	must c run
+	eventually db_says a '.state == "running"'
 }
 
 @test "S5: nor if the backup shows the copy, with a file that names less" {
