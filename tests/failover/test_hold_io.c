@@ -161,7 +161,7 @@ static void a_free_that_fails_ends_no_release(void **state)
 	(void)state;
 	snprintf(mark, sizeof mark, "detached");
 	is_mounted = 0;
-	refusals = 2;
+	refusals = 3;
 	hold_release(&keeper);
 	while (news_await() == HOLD_RELEASING)
 		;
