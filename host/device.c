@@ -183,7 +183,7 @@ uint64_t device_writes(const char *number)
 	return field;
 }
 
-int device_is_written_back(struct device_flow *flow, const char *number)
+int device_still_writes(struct device_flow *flow, const char *number)
 {
 	enum { QUIET_MS = 2000, WRITING_MS = 40000 };
 	const uint64_t writes = device_writes(number);

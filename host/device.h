@@ -59,7 +59,7 @@ struct device_flow {
 
 /* Might somebody still write back, such as a daemon of FUSE? Ask often, at first with a `flow` of zeros.
  * It says yes for 2 s after the first call and after each write, and for 40 s at most. */
-int device_is_written_back(struct device_flow *flow, const char *number);
+int device_still_writes(struct device_flow *flow, const char *number);
 
 /* Is `part` this device, or a partition of it? This call never waits. */
 int device_is_part_of(dev_t part, const char *number);

@@ -282,7 +282,7 @@ static int loop_check(const struct keeper *keeper, const struct taken *taken, st
 }
 
 /* Rounds are slow among many processes, and the call has a deadline. So the last ones come by the clock too. */
-static uint64_t round_next(uint64_t round, uint64_t suspicious, mono_t *hurry_at, int is_written)
+static uint64_t round_next(uint64_t round, uint64_t suspicious, mono_t *hurry_at, int still_writes)
 {
 	if (mounts_late()) {
 		*hurry_at = mono_add_ms(clock_now(), HURRY_MS);
@@ -290,7 +290,7 @@ static uint64_t round_next(uint64_t round, uint64_t suspicious, mono_t *hurry_at
 	}
 	if (round <= GRACE_ROUNDS + PLAIN_ROUNDS || round >= suspicious)
 		return round + 1;
-	if (is_written)
+	if (still_writes)
 		return round;
 	return mono_reached(clock_now(), *hurry_at) ? suspicious : round + 1;
 }
@@ -304,7 +304,7 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 	mono_t hurry_at = mono_add_ms(clock_now(), HURRY_MS);
 	enum claimers claimers = CLAIMERS_WRITING;
 	struct device_flow flow = { 0 };
-	int signal = SIGTERM, is_written = 0;
+	int signal = SIGTERM, still_writes = 0;
 
 	/* mounts_end() tells there whom it ends. */
 	dup2(log, STDERR_FILENO);
@@ -312,17 +312,17 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 	mounts_spare(is_of_package);
 	for (uint64_t round = 0;
 	     remains_end(taken, signal, search, claimers) || loop_check(keeper, taken, err);
-	     round = round_next(round, rounds - SUSPICIOUS_ROUNDS, &hurry_at, is_written)) {
+	     round = round_next(round, rounds - SUSPICIOUS_ROUNDS, &hurry_at, still_writes)) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
 				       "see whether its disk answers; look for a mount above it, "
 				       "and an NFS export, overlay, loop device or swap file on it",
 				       "%.200s: stays in use", taken->point);
 		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
-		is_written = keeper->may_wait && device_is_written_back(&flow, taken->number);
-		claimers = round + DETACHED_ROUNDS >= rounds	   ? CLAIMERS_ALL
-			   : is_written && search != MOUNTS_HIDDEN ? CLAIMERS_NONE
-								   : CLAIMERS_WRITING;
+		still_writes = keeper->may_wait && device_still_writes(&flow, taken->number);
+		claimers = round + DETACHED_ROUNDS >= rounds	     ? CLAIMERS_ALL
+			   : still_writes && search != MOUNTS_HIDDEN ? CLAIMERS_NONE
+								     : CLAIMERS_WRITING;
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
 		if (round + SUSPICIOUS_ROUNDS >= rounds)
 			search = MOUNTS_HIDDEN;

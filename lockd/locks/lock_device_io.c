@@ -313,14 +313,13 @@ static int targets_check(struct target *all)
 	return is_busy;
 }
 
-static int targets_are_written_back(struct target *all)
+static int targets_still_write(struct target *all)
 {
-	int is_written = 0;
+	int still_writes = 0;
 
 	for (struct target *it = all; it->path; it++)
-		is_written |= it->err.rc == RC_BUSY &&
-			      device_is_written_back(&it->flow, it->number);
-	return is_written;
+		still_writes |= it->err.rc == RC_BUSY && device_still_writes(&it->flow, it->number);
+	return still_writes;
 }
 
 static void targets_try(const struct target *all, int signal, enum reach reach)
@@ -353,7 +352,7 @@ static void targets_free(struct target *all, uint32_t grace_ms)
 
 		/* However slow the steps are, the last one is taken. A slow search may be of an earlier step, so
 		 * another may follow it, and then the unmount. */
-		if (!targets_are_written_back(all) && deep &&
+		if (!targets_still_write(all) && deep &&
 		    mono_reached(now, mono_add_ms(begin, FREE_MS)) &&
 		    (awaited++ == 2 || !mounts_searches_await())) {
 			unmounts_wait();
