@@ -17,8 +17,8 @@ struct keeper {
 	const struct package *package;
 	const struct cluster_conf *conf;
 	unsigned self;
-	int is_successor; /* of a former keeper of this copy */
-	int may_wait; /* in a call: it is a stop without haste, and is cut short if that changes */
+	int is_successor;	   /* of a former keeper of this copy */
+	int may_wait;		   /* in a call: it is a stop that has begun without haste */
 	struct keeper_order order; /* the newest */
 	const char *folder;	   /* of the package, under /run */
 	/* Its control group. Services and scripts have theirs inside it, and the keeper is outside. */
