@@ -35,6 +35,7 @@ enum {
 	KEY_DATA_PROTECT = 7,
 	KEY_ABORTED_COMMAND = 11,
 	ASC_NO_SUCH_LUN = 0x25,
+	ASC_RESET = 0x29, /* or a new nexus */
 
 	/* A superblock and 64 slots of 4 KiB, so that a heartbeat is one command for any number of
 	 * nodes; less than the 512 KiB that Linux gives a command by default. */
@@ -431,12 +432,36 @@ static void transfer(struct scsi_unit *unit, const struct disk_job *job, struct 
 		sync_cache(unit, result);
 }
 
+static int tells_of_reset(const struct disk_result *result)
+{
+	struct sg_scsi_sense_hdr sense;
+
+	return result->status == SCSI_CHECK_CONDITION &&
+	       sg_scsi_normalize_sense(result->sense, (int)result->sense_bytes, &sense) &&
+	       sense.sense_key == KEY_UNIT_ATTENTION && sense.asc == ASC_RESET;
+}
+
+/* Any initiator may reset the unit. That must cost the others no heartbeat. The stamp stays that of the first try (S7). */
+static void transfer_past_resets(struct scsi_unit *unit, const struct disk_job *job,
+				 struct disk_result *result)
+{
+	transfer(unit, job, result);
+	for (int i = 1; i < ATTENTIONS_MAX && tells_of_reset(result); i++) {
+		const mono_t submitted_at = result->submitted_at;
+
+		disk_result_init(result);
+		result->submitted_at = submitted_at;
+		unit->identify_at = (mono_t){ 0 };
+		transfer(unit, job, result);
+	}
+}
+
 void scsi_unit_exec(struct scsi_unit *unit, const struct disk_job *job, struct disk_result *result)
 {
 	switch (job->op) {
 	case DISK_READ:
 	case DISK_WRITE:
-		transfer(unit, job, result);
+		transfer_past_resets(unit, job, result);
 		break;
 	case DISK_FLUSH:
 		sync_cache(unit, result);

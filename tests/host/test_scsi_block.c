@@ -241,7 +241,7 @@ static void test_unit_is_swapped(void **state)
 	const struct disk_job job = {
 		.op = DISK_WRITE, .data = data, .bytes = sizeof data, .deadline = MONO_NEVER
 	};
-	const int rcs[] = { RC_BUSY, RC_CONFIG, RC_CONFIG };
+	const int rcs[] = { RC_CONFIG, RC_CONFIG };
 	struct disk_result result;
 	struct disk_facts facts;
 	struct scsi_unit unit;
@@ -262,6 +262,60 @@ static void test_unit_is_swapped(void **state)
 	disk_result_init(&result);
 	scsi_unit_exec(&unit, &job, &result);
 	assert_int_equal(result.rc, 0);
+}
+
+/* Another attention than a reset is passed up. The next request asks for the identity. */
+static void test_unit_is_swapped_without_a_reset(void **state)
+{
+	struct device device = {
+		.sectors = 100, .sector_bytes = 512, .lacks_page_83 = 1, .serial = '7'
+	};
+	uint8_t data[512] = { 0 };
+	const struct disk_job job = {
+		.op = DISK_WRITE, .data = data, .bytes = sizeof data, .deadline = MONO_NEVER
+	};
+	const int rcs[] = { RC_BUSY, RC_CONFIG };
+	struct disk_result result;
+	struct disk_facts facts;
+	struct scsi_unit unit;
+	struct err err;
+
+	(void)state;
+	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
+	device.serial = '8';
+	device.fail_at = device.count + 1;
+	device.status = SCSI_CHECK_CONDITION;
+	device.key = 6;
+	device.asc = 0x3f;
+	for (size_t i = 0; i < sizeof rcs / sizeof *rcs; i++) {
+		disk_result_init(&result);
+		scsi_unit_exec(&unit, &job, &result);
+		assert_int_equal(result.rc, rcs[i]);
+	}
+}
+
+static void test_resets_cost_no_request(void **state)
+{
+	uint8_t data[512] = { 0 };
+	const struct disk_job job = {
+		.op = DISK_WRITE, .data = data, .bytes = sizeof data, .deadline = MONO_NEVER
+	};
+	struct device device = ordinary;
+	struct disk_result result;
+	struct disk_facts facts;
+	struct scsi_unit unit;
+	struct err err;
+
+	(void)state;
+	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
+	device.attentions = 3;
+	disk_result_init(&result);
+	scsi_unit_exec(&unit, &job, &result);
+	assert_int_equal(result.rc, 0);
+	device.attentions = 1000;
+	disk_result_init(&result);
+	scsi_unit_exec(&unit, &job, &result);
+	assert_int_equal(result.rc, RC_BUSY);
 }
 
 static void test_no_write_after_a_late_identity(void **state)
@@ -537,7 +591,7 @@ static void test_meanings(void **state)
 		{ SCSI_CHECK_CONDITION, 4, 0x00, RC_INTERNAL },
 		{ SCSI_CHECK_CONDITION, 5, 0x20, RC_UNSUPPORTED },
 		{ SCSI_CHECK_CONDITION, 5, 0x25, RC_UNREACHABLE },
-		{ SCSI_CHECK_CONDITION, 6, 0x29, RC_BUSY },
+		{ SCSI_CHECK_CONDITION, 6, 0x2a, RC_BUSY },
 		{ SCSI_CHECK_CONDITION, 7, 0x27, RC_CONFIG },
 		{ SCSI_CHECK_CONDITION, 11, 0x00, RC_BUSY },
 	};
@@ -611,6 +665,8 @@ int main(void)
 		cmocka_unit_test(test_ordinary),
 		cmocka_unit_test(test_old_device),
 		cmocka_unit_test(test_unit_is_swapped),
+		cmocka_unit_test(test_unit_is_swapped_without_a_reset),
+		cmocka_unit_test(test_resets_cost_no_request),
 		cmocka_unit_test(test_no_write_after_a_late_identity),
 		cmocka_unit_test(test_header_of_another_page),
 		cmocka_unit_test(test_attentions_at_opening),
