@@ -386,7 +386,9 @@ $(WATCHDOG_FAKE): tests/watchdog/preload/fake_watchdog.c $(B)/.flags
 $(B)/tests/faulty_sync.so: tests/cluster/preload/faulty_sync.c $(B)/.flags
 $(B)/tests/adapter_sg.so: tests/cluster/preload/adapter_sg.c tests/cluster/preload/adapter.h $(B)/.flags
 $(B)/tests/adapter: | $(B)/tests/adapter_sg.so
-$(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so $(B)/tests/adapter_sg.so:
+$(B)/tests/held_write.so: tests/host/preload/held_write.c $(B)/.flags
+$(B)/tests/test_disk_iscsi: | $(B)/tests/held_write.so
+$(WATCHDOG_FAKE) $(addprefix $(B)/tests/,faulty_sync.so adapter_sg.so held_write.so):
 	@mkdir -p $(@D)
 	@$(STEP) "  LD    $@"
 	$(Q)$(CC) -std=gnu11 -O1 -g $(WARNINGS) -I. -D_GNU_SOURCE -fPIC -shared -o $@ $<

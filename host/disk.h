@@ -23,10 +23,11 @@
  * only the caller knows what to do about it. Once the session is lost, requests are answered
  * RC_UNREACHABLE until disk_reinstate() was called and its login worked. A write or SCSI command
  * that was on its way when the session broke is answered RC_UNREACHABLE with is_outstanding; its
- * DISK_LATE comes when the new login has made the target forget it. tgtd may still carry it out (docs/lab.md).
+ * DISK_LATE comes when the new login has made the target end it.
  *
  * A write is durable when its answer says rc 0. Opening clears the unit attentions that wait for the
- * path; those that come later, or with a new login, are passed up untouched.
+ * path; those that come later, or with a new login, are passed up untouched. But a read or a write
+ * that is told of a reset is sent again.
  *
  * Ownership: the disk owns every buffer. Data of a read belongs to the disk and is valid only inside
  * the handler. Handlers run on the thread of the loop that the disk was opened on, out of the loop

@@ -11,6 +11,9 @@
  *  2. A new process logs in with the same ISID.
  *  3. The target ends the old session and its tasks before it answers (RFC 7143, 6.3.5).
  *  4. Only then is it certain that the command will not act later.
+ *
+ * tgtd answers the login while its storage still has a write of the old session. But it answers LOGICAL UNIT RESET
+ * only when all commands of the unit have ended, and it aborts none of them. So there a reset follows step 3.
  */
 #include <errno.h>
 #include <poll.h>
@@ -26,11 +29,14 @@
 #include "host/disk/scsi_block.h"
 #include "host/disk_identity.h"
 
+#define TGTD_VENDOR "IET"
+
 enum {
 	/* The process has so much less of the time for the login: it knows better what took so long. */
 	LOGIN_MARGIN = 8,
 	LOGOUT_MS = 600, /* more than the process waits for the target */
 	ALONG_BYTES = 4096,
+	RESET_FIRST_MS = 500,
 };
 
 struct iscsi_disk {
@@ -39,7 +45,8 @@ struct iscsi_disk {
 	struct iscsi_start start; /* what a login needs; with its secrets */
 	struct scsi_unit unit;
 	struct iscsi_process process;
-	struct err lost; /* why there is no process */
+	struct err lost;  /* why there is no process */
+	int64_t reset_ms; /* how long the next reset is waited for; 0: none is needed */
 };
 
 static int lose(struct iscsi_disk *disk, int rc, const char *next, const char *why)
@@ -289,6 +296,30 @@ static void iscsi_exec(void *backend, const struct disk_job *job, struct disk_re
 	struct iscsi_disk *disk = backend;
 
 	scsi_unit_exec(&disk->unit, job, result);
+	if (job->op == DISK_WRITE && result->is_outstanding &&
+	    strcmp(disk->unit.facts.vendor, TGTD_VENDOR) == 0)
+		disk->reset_ms = RESET_FIRST_MS;
+}
+
+/* S7: wait until tgtd has ended the write of a former session. It never answers a reset that another has overtaken.
+ * So the first wait is short, and the next login tries again. */
+static int former_write_await(struct iscsi_disk *disk, mono_t deadline, struct err *err)
+{
+	const mono_t until = mono_min(deadline, mono_add_ms(clock_now(), disk->reset_ms));
+	struct iscsi_command reset = { .is_reset = 1 };
+	struct iscsi_answer answer;
+
+	if (talk(disk, POLLOUT, &reset, sizeof reset, until) == TALK_DONE &&
+	    talk(disk, POLLIN, &answer, sizeof answer, until) == TALK_DONE && answer.lost.rc == 0 &&
+	    answer.status == 0) {
+		disk->reset_ms = 0;
+		return 0;
+	}
+	if (disk->reset_ms < disk->spec->options.open_timeout_ms)
+		disk->reset_ms *= 2;
+	return err_set(err, RC_UNREACHABLE, "look at the storage behind the target",
+		       "%s: the target has not ended a write of the former session",
+		       disk->spec->name);
 }
 
 /* INQUIRY leaves unit attentions alone: what the target has to say about the new session is told to
@@ -303,6 +334,8 @@ static int iscsi_reinstate(void *backend, mono_t deadline, struct err *err)
 	if (rc != 0)
 		return rc;
 	rc = scsi_unit_recognize(&disk->unit, deadline, err);
+	if (rc == 0 && disk->reset_ms)
+		rc = former_write_await(disk, deadline, err);
 	if (rc != 0) {
 		iscsi_process_kill(&disk->process);
 		disk->lost = *err;

@@ -33,7 +33,8 @@ struct iscsi_command {
 	uint8_t cdb[DISK_CDB_BYTES_MAX];
 	uint8_t cdb_bytes;
 	uint8_t direction; /* enum disk_direction */
-	uint32_t bytes;	   /* of data, either way; at most DISK_BYTES_MAX */
+	uint8_t is_reset; /* instead: LOGICAL UNIT RESET; `status` is the response (RFC 7143, 11.6.1) */
+	uint32_t bytes; /* of data, either way; at most DISK_BYTES_MAX */
 };
 
 struct iscsi_answer {

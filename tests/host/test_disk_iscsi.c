@@ -13,6 +13,8 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
 #include <signal.h>
@@ -694,6 +696,59 @@ static void test_stopped_then_reinstated(void **state)
 	world_end(&world);
 }
 
+/* Start tgtd anew, with storage that holds the next write to LUN 1 back. `file` gets the path of that LUN. */
+static void tgt_restart_holding(char file[PATH_MAX])
+{
+	char self[PATH_MAX];
+
+	assert_non_null(realpath("/proc/self/exe", self));
+	snprintf(file, PATH_MAX, "%s/held_write.so", dirname(self));
+	tgt_kill(&tgt);
+	tgt.preload = file;
+	tgt_start(&tgt);
+	tgt.preload = NULL;
+	tgt_export(&tgt, 2);
+	snprintf(file, PATH_MAX, "%s/lun1", tgt.folder);
+	assert_int_equal(chmod(file, S_ISVTX | 0600), 0);
+}
+
+/* S7: tgtd answers the new login while its storage still has a write of the old session. */
+static void test_write_held_by_the_storage(void **state)
+{
+	const mono_t give_up = in_ms(WAIT_MS);
+	struct disk_world world, peer;
+	const struct told *told;
+	char path[PATH_MAX];
+	struct stat file;
+
+	(void)state;
+	NEED_TGT();
+	tgt_restart_holding(path);
+	open_lun(&world, 1);
+	open_url(&peer, tgt_url(&tgt, 1), &(struct disk_options){ .nexus = 9 });
+	write_stuck(&world, 1, 50, 0x11);
+	while (stat(path, &file) != 0 || !(file.st_mode & S_IXUSR))
+		assert_true(mono_before(clock_now(), give_up));
+	/* Two logins: the first has given up its wait, and must not make the second forget the write. */
+	for (int login = 0; login < 2; login++) {
+		reinstate(&world);
+		told = world_read(&world, 50, 512);
+		assert_int_equal(told->answer.rc, RC_UNREACHABLE);
+		assert_non_null(strstr(told->err.text, "a write of the former session"));
+		assert_int_equal(world_read(&peer, 50, 512)->answer.rc, 0);
+	}
+	for (size_t i = 0; i < world.count; i++)
+		assert_int_equal(world_told(&world, i)->answer.kind, DISK_DONE);
+	world.count = 0;
+	reinstate(&world);
+	assert_int_equal(chmod(path, 0600), 0);
+	world_await(&world, 1);
+	assert_int_equal(world_told(&world, 0)->answer.kind, DISK_LATE);
+	assert_int_equal(world_read(&world, 50, 512)->data[9], 0x11);
+	world_end(&peer);
+	world_end(&world);
+}
+
 static void test_reinstated_elsewhere(void **state)
 {
 	struct disk_world world;
@@ -858,6 +913,7 @@ int main(void)
 		cmocka_unit_test(test_breaks_under_a_write),
 		cmocka_unit_test(test_late_answer),
 		cmocka_unit_test(test_stopped_then_reinstated),
+		cmocka_unit_test(test_write_held_by_the_storage),
 		cmocka_unit_test(test_reinstated_elsewhere),
 		cmocka_unit_test(test_close_while_hung),
 		cmocka_unit_test(test_silent_port),

@@ -81,6 +81,8 @@ static void tgt_exec(const struct tgt_world *tgt)
 	fd = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);
 	if (fd < 0 || dup2(fd, 1) < 0 || dup2(fd, 2) < 0)
 		_exit(126);
+	if (tgt->preload)
+		setenv("LD_PRELOAD", tgt->preload, 1);
 	execlp("tgtd", "tgtd", "-f", "-C", control, "--iscsi", portals, NULL);
 	_exit(127);
 }

@@ -17,6 +17,7 @@ struct tgt_world {
 	int control; /* tgtadm -C */
 	int port, other_port;
 	pid_t pid;
+	const char *preload; /* a library for the next start; NULL: none */
 };
 
 /* Can one be started here? */

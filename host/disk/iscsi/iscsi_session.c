@@ -436,6 +436,27 @@ static struct scsi_task *task_create(const struct iscsi_command *command, uint8_
 	return task;
 }
 
+static void reset_over(struct iscsi_context *context, int status, void *data, void *private)
+{
+	const uint32_t *response = data;
+
+	wait_over(context, status == SCSI_STATUS_GOOD && response ? (int)*response : -1, NULL,
+		  private);
+}
+
+static void unit_reset(struct iscsi_session *session, struct iscsi_answer *answer)
+{
+	wait_begin(session);
+	if (iscsi_task_mgmt_lun_reset_async(session->context, (uint32_t)session->lun, reset_over,
+					    session) == 0 &&
+	    session_pump(session, MONO_NEVER) == PUMP_DONE && session->wait.status >= 0) {
+		answer->status = (uint8_t)session->wait.status;
+		return;
+	}
+	lose(session, RC_UNREACHABLE, LOOK, "the session broke under a reset");
+	answer->lost = session->lost;
+}
+
 void iscsi_session_do(struct iscsi_session *session, const struct iscsi_command *command,
 		      uint8_t *data, struct iscsi_answer *answer)
 {
@@ -447,6 +468,10 @@ void iscsi_session_do(struct iscsi_session *session, const struct iscsi_command 
 	memset(answer, 0, sizeof *answer);
 	if (!session_is_up(session)) {
 		answer->lost = session->lost;
+		return;
+	}
+	if (command->is_reset) {
+		unit_reset(session, answer);
 		return;
 	}
 	task = task_create(command, data, &in);
