@@ -4,29 +4,22 @@
  *
  * Caller: the keeper. lockd does the work, as for `holdfast lock run`: it decides, ejects, watches the lease and frees
  * the devices. This file tells it a wish, on a new connection for each try (the op `keep`). Without a cluster
- * `lockd --by-hand` takes the disks.
+ * `lockd --by-hand` takes the disks (hold_tool_io.h).
  *
  * The mark tells the next keeper how far this one came. next_try() chooses each step from wish and mark alone.
  * S11: only a clean release removes it. After any other end the next keeper must find the same trouble again.
  */
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
 #include <sys/epoll.h>
-#include <sys/file.h>
-#include <sys/prctl.h>
 #include <sys/timerfd.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "failover/client/folder_io.h"
+#include "failover/keeper/hold_tool_io.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/group.h"
 #include "host/json.h"
 #include "host/loop_device.h"
-#include "host/program.h"
 #include "lockd/client/lockd_client_io.h"
 
 enum { AGAIN_MS = 100, CONNECT_MS = 50, ORDER_MS = 1000, RELEASE_MS = 250, SILENT_ENDS_MAX = 3 };
@@ -60,11 +53,9 @@ static struct {
 	int is_put_off;	   /* lockd has answered "ask again", and `why` has its reason */
 	int is_freed;	   /* lockd has said on this link that nothing is left */
 	const char *asked; /* of lockd, or of the tool */
-	int tool;	   /* the output of `lockd --by-hand` or `--free`; -1: none runs */
-	pid_t tool_pid;
-	unsigned silent_ends; /* in a row */
-	char said[512];	      /* its last line */
-} hold = { .events = -1, .tool = -1 };
+	struct hold_tool tool;
+	unsigned silent_ends; /* of the tool, in a row */
+} hold = { .events = -1 };
 
 /* ---- small steps ---- */
 
@@ -151,17 +142,6 @@ static int devices_have_loop(void)
 	return 0;
 }
 
-static unsigned devices_present(const char *paths[CLUSTER_GUARDS_MAX])
-{
-	const unsigned count = storage_devices(hold.keeper, paths);
-	unsigned present = 0;
-
-	for (unsigned i = 0; i < count; i++)
-		if (access(paths[i], F_OK) == 0)
-			paths[present++] = paths[i];
-	return present;
-}
-
 static void tool_begin(const char *deed);
 
 /* S5: a dirty page that stays here could land on what the next holder writes. The daemon sees to that in its own release.
@@ -171,7 +151,7 @@ static int devices_are_written(void)
 	const char *paths[CLUSTER_GUARDS_MAX];
 	const int is_busy = !devices_are_free();
 
-	if ((is_busy || !hold.is_written) && devices_present(paths))
+	if ((is_busy || !hold.is_written) && hold_tool_devices(hold.keeper, paths))
 		tool_begin("free");
 	else if (is_busy)
 		try_in(AGAIN_MS);
@@ -385,110 +365,39 @@ static void tool_ended(int is_done)
 	try_in(0);
 }
 
-/* S11: a tool that outlived its keeper could take the disks from their next holder. So it dies with it. */
-static pid_t tool_fork(const char *const *argv, int folder, int out)
-{
-	const pid_t keeper = getpid(), pid = fork();
-
-	if (pid)
-		return pid;
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == keeper &&
-	    dup2(folder, STDIN_FILENO) >= 0 && dup2(out, STDOUT_FILENO) >= 0 &&
-	    dup2(out, STDERR_FILENO) >= 0)
-		execv(argv[0], (char *const *)argv);
-	dprintf(out, "lockd: %s\n", strerror(errno));
-	_exit(127);
-}
-
-static int tool_spawn(const char *program, int folder)
-{
-	const char *name = hold.keeper->package->name;
-	const char *argv[CLUSTER_GUARDS_MAX + 5] = { program, "--by-hand", hold.asked, name };
-	const struct cluster_conf *conf = hold.keeper->conf;
-	int pair[2], error;
-
-	if (strcmp(hold.asked, "free") == 0) {
-		argv[1] = "--free";
-		argv[2 + devices_present(argv + 2)] = NULL;
-	} else {
-		for (unsigned g = 0, words = 4; g < conf->guards_count; g++)
-			if (strcmp(conf->guards[g].lock, name) == 0)
-				argv[words++] = conf->guards[g].url;
-	}
-	if (pipe2(pair, O_CLOEXEC | O_NONBLOCK))
-		return err_set(&hold.why, RC_INTERNAL, NULL, "no pipe: %s", strerror(errno));
-	hold.tool_pid = watch(pair[0], EPOLL_CTL_ADD) ? -1 : tool_fork(argv, folder, pair[1]);
-	error = hold.tool_pid < 0 ? errno : 0;
-	close(pair[1]);
-	if (error) {
-		close(pair[0]);
-		return err_set(&hold.why, RC_INTERNAL, NULL, "lockd: %s", strerror(error));
-	}
-	hold.tool = pair[0];
-	hold.said[0] = '\0';
-	return 0;
-}
-
-/* A killed tool may still wait for its disk. Each has a lock on the package's folder, and so the next waits for its end. */
-static int tool_start(void)
-{
-	char program[PATH_MAX], path[PATH_MAX];
-	const int folder = open(keeper_path(path, hold.keeper->package->name, ""),
-				O_RDONLY | O_CLOEXEC);
-	int rc = 0;
-
-	if (folder < 0)
-		return err_set(&hold.why, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
-	if (flock(folder, LOCK_EX | LOCK_NB))
-		try_in(AGAIN_MS);
-	else
-		rc = program_find("lockd", program, &hold.why) ?: tool_spawn(program, folder);
-	close(folder);
-	return rc;
-}
-
 static void tool_begin(const char *deed)
 {
+	int rc;
+
 	hold.asked = deed;
 	if (strcmp(deed, "free") != 0 || devices_are_free())
 		err_set(&hold.why, RC_BUSY, NULL, "lockd is still to %s the disks", deed);
-	if (!storage_guards(hold.keeper))
+	if (!storage_guards(hold.keeper)) {
 		tool_ended(1);
-	else if (tool_start())
+		return;
+	}
+	rc = hold_tool_start(&hold.tool, hold.keeper, deed, hold.events, &hold.why);
+	if (rc == RC_BUSY)
+		try_in(AGAIN_MS);
+	else if (rc)
 		tool_ended(0);
 }
 
-/* The keeper may reap any child. So the last line tells the outcome, and not the exit status. */
-static void tool_read(void)
+static void tool_look(void)
 {
-	char text[8192];
-	ssize_t got;
+	const char *said = hold.tool.said;
 
-	while ((got = read(hold.tool, text, sizeof text - 1)) > 0) {
-		char *rest = text;
-
-		text[got] = '\0';
-		for (const char *line; (line = strsep(&rest, "\n")) && line[0];) {
-			keeper_say("by hand, %s: %s", hold.asked, line);
-			snprintf(hold.said, sizeof hold.said, "%.500s", line);
-		}
-	}
-	if (got < 0)
+	if (!hold_tool_read(&hold.tool))
 		return;
-	watch(hold.tool, EPOLL_CTL_DEL);
-	close(hold.tool);
-	hold.tool = -1;
-	waitpid(hold.tool_pid, NULL, WNOHANG);
 	/* Without a word it was killed, and has found nothing out. S5: but the word for a take was given once. */
-	if (!hold.said[0] && strcmp(hold.asked, "take") != 0 &&
-	    ++hold.silent_ends <= SILENT_ENDS_MAX) {
+	if (!said[0] && strcmp(hold.asked, "take") != 0 && ++hold.silent_ends <= SILENT_ENDS_MAX) {
 		try_in(AGAIN_MS);
 		return;
 	}
 	hold.silent_ends = 0;
-	if (hold.said[0])
-		err_set(&hold.why, RC_STATE, NULL, "%s", hold.said);
-	tool_ended(strcmp(hold.said, "done") == 0);
+	if (said[0])
+		err_set(&hold.why, RC_STATE, NULL, "%s", said);
+	tool_ended(strcmp(said, "done") == 0);
 }
 
 /* ---- what comes next ---- */
@@ -653,9 +562,8 @@ enum hold_state hold_look(struct err *why)
 {
 	uint64_t times;
 
-	if (hold.tool >= 0)
-		tool_read();
-	if (hold.events >= 0 && read(hold.timer, &times, sizeof times) > 0 && hold.tool < 0 &&
+	tool_look();
+	if (hold.events >= 0 && read(hold.timer, &times, sizeof times) > 0 && !hold.tool.pid &&
 	    hold.state != HOLD_NONE && hold.state != HOLD_LOST)
 		next_try();
 	link_read();

@@ -2,7 +2,7 @@
  *
  * test_hold_io.c - what a keeper does about its lock, without a real lockd. It has one guarded disk.
  *
- * LINK: keeperclient lockdclient failover/keeper/hold_io.c
+ * LINK: keeperclient lockdclient failover/keeper/hold_io.c failover/keeper/hold_tool_io.c
  */
 #include <fcntl.h>
 #include <poll.h>
