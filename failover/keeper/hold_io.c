@@ -603,6 +603,8 @@ int hold_revoke(const struct keeper *keeper, struct err *err)
 	if (!storage_guards(keeper) || keeper->order.is_by_hand)
 		return err_set(err, RC_UNSUPPORTED, NULL,
 			       "package %s: lockd guards no disks for it", keeper->package->name);
+	/* It may hang on the very disks that are to be taken away. */
+	hold_tool_abandon(&hold.tool);
 	return wish_set(keeper, WISH_REVOKE, err);
 }
 

@@ -29,12 +29,14 @@
 enum { PATIENCE_MS = 60000 };
 
 static char mark[16] = "held", packages[] = "/tmp/hold.XXXXXX", own[64];
-static int is_mounted = 1, is_full, has_loop, frees, refusals;
+static int is_mounted = 1, is_full, has_loop, frees, refusals, hangs;
 
 /* The tool fails once, and then prints "done", unless there are `refusals` left. */
 int program_find(const char *name, char path[PATH_MAX], struct err *err)
 {
-	const char *script = refusals-- > 0 ? "#!/bin/sh\necho no\n" : "#!/bin/sh\necho done\n";
+	const char *script = hangs	      ? "#!/bin/sh\nexec sleep 100\n"
+			     : refusals-- > 0 ? "#!/bin/sh\necho no\n"
+					      : "#!/bin/sh\necho done\n";
 	const int fd = memfd_create("lockd", 0);
 
 	(void)name, (void)err;
@@ -320,6 +322,26 @@ static void the_mark_outlasts_a_revocation(void **state)
 	close(client);
 }
 
+/* Its disk may hang, and then the revocation is all that can spare the node. */
+static void a_free_that_hangs_holds_up_no_revocation(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct keeper keeper = { .package = &package, .group = "group" };
+	const int before = frees;
+	struct err why;
+
+	(void)state;
+	setenv("HOLDFAST_LOCKD_SOCKET", "/nonexistent/lockd.sock", 1);
+	snprintf(mark, sizeof mark, "held");
+	hangs = 1;
+	hold_release(&keeper);
+	while (frees == before)
+		assert_int_equal(news_await(), HOLD_RELEASING);
+	hangs = 0;
+	assert_int_equal(hold_revoke(&keeper, &why), 0);
+	close(request_await(HOLD_RELEASING, "\"revoke\""));
+}
+
 static void a_loop_device_bars_the_lock(void **state)
 {
 	static const struct package package = { .name = "db" };
@@ -364,6 +386,7 @@ int main(void)
 		cmocka_unit_test(the_next_keeper_only_resumes),
 		cmocka_unit_test(no_disk_leaves_the_care_of_lockd_without_a_mark),
 		cmocka_unit_test(the_mark_outlasts_a_revocation),
+		cmocka_unit_test(a_free_that_hangs_holds_up_no_revocation),
 		cmocka_unit_test(a_loop_device_bars_the_lock),
 	};
 
