@@ -221,7 +221,7 @@ const char *apply_text_misfit(const char *text, const struct package *logged)
 const char *apply_misfit(const struct package *logged)
 {
 	char *text = keeper_text(logged->name);
-	const char *misfit = text ? apply_text_misfit(text, logged) : NULL;
+	const char *misfit = text ? apply_text_misfit(text, logged) : "a file that cannot be read";
 
 	free(text);
 	return misfit;

@@ -340,7 +340,7 @@ int apply_adoption_check(struct change *change);
 /* What a copy with that text uses, and the log's files lack; NULL: nothing. Valid until the next call. */
 const char *apply_text_misfit(const char *text, const struct package *logged);
 
-/* The same for this node's copy, as far as it is known. */
+/* The same for the copy on this node. S1: a file that cannot be read does not fit. */
 const char *apply_misfit(const struct package *logged);
 
 /* ---- removed_io.c ---- */

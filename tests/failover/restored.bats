@@ -86,3 +86,16 @@ restored_after() {
 	on c sh -c 'echo c is clear | holdfast package give-back --stop db'
 	eventually on a pgrep -xf '/bin/sleep 901'
 }
+
+@test "S1: a detached copy whose file cannot be read is not taken to fit the log" {
+	local text=/run/holdfast/packages/db/text
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node a -- sleep 900
+	eventually on a cmhaltnode -d
+	on a mv "$text" /run/text
+	must a run
+	logged a 'db stays detached.*a file that cannot be read'
+	on a mv /run/text "$text"
+	on a holdfast package add web --node a -- sleep 901
+	eventually db_says a '.state == "running"'
+}
