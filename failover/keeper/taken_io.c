@@ -211,9 +211,12 @@ static int copies_end(const struct taken *taken, int signal, enum mounts_search 
 /* Who is ended, of those who have the device itself open. */
 enum claimers { CLAIMERS_NONE, CLAIMERS_WRITING, CLAIMERS_ALL };
 
-/* Try once to end its mounts. Returns 0 if there was nothing left to end. */
-static int remains_end(const struct taken *taken, int signal, enum mounts_search search,
-		       enum claimers claimers)
+/* UNSEEN: its device is in use, and no mount table tells why. */
+enum remains { REMAINS_NONE, REMAINS_MOUNTS, REMAINS_UNSEEN };
+
+/* Try once to end its mounts. Returns what there was to end. */
+static enum remains remains_end(const struct taken *taken, int signal, enum mounts_search search,
+				enum claimers claimers)
 {
 	struct mounted stack[MOUNTED_MAX];
 	const struct mounted *own = taken_find(taken, stack, mounted_at(taken->point, stack));
@@ -221,7 +224,9 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 	if (taken_may_be_used(taken)) {
 		const struct mounts_only overlays = { .point = taken->point, .is_layer = 1 };
 
-		if (!mounts_end(taken_number_shown(taken), NULL, signal, search) && signal) {
+		if (mounts_end(taken_number_shown(taken), NULL, signal, search))
+			return REMAINS_MOUNTS;
+		if (signal) {
 			mounts_end("", &overlays, signal, search);
 			mounts_detached_end(taken->number, taken->point, signal, search);
 			/* An admin's fsck claims the device. A daemon of FUSE still writes its cache. */
@@ -229,15 +234,15 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 				mounts_claimers_end(taken->number, taken->source, signal,
 						    claimers == CLAIMERS_ALL);
 		}
-		return 1;
+		return REMAINS_UNSEEN;
 	}
 	if (own && !taken->is_device_only)
 		mounts_end(own->number,
 			   &(struct mounts_only){ .point = taken->point, .origin = own->origin },
 			   signal, search);
-	else
-		return copies_end(taken, signal, search);
-	return 1;
+	else if (!copies_end(taken, signal, search))
+		return REMAINS_NONE;
+	return REMAINS_MOUNTS;
 }
 
 int taken_copies_detach(const struct taken *taken)
@@ -282,17 +287,21 @@ static int loop_check(const struct keeper *keeper, const struct taken *taken, st
 }
 
 /* Rounds are slow among many processes, and the call has a deadline. So the last ones come by the clock too. */
-static uint64_t round_next(uint64_t round, uint64_t suspicious, mono_t *hurry_at, int still_writes)
+static uint64_t round_next(uint64_t round, uint64_t rounds, mono_t *hurry_at, int still_writes,
+			   enum remains remains)
 {
+	const uint64_t suspicious = rounds - SUSPICIOUS_ROUNDS, detached = rounds - DETACHED_ROUNDS;
+
 	if (mounts_late()) {
 		*hurry_at = mono_add_ms(clock_now(), HURRY_MS);
 		return round;
 	}
-	if (round <= GRACE_ROUNDS + PLAIN_ROUNDS || round >= suspicious)
+	if (round <= GRACE_ROUNDS + PLAIN_ROUNDS || round >= detached)
 		return round + 1;
-	if (still_writes)
+	/* Without a mount a daemon may be writing back. With one, the writer may be the hidden user who is to be found. */
+	if (still_writes && (remains != REMAINS_MOUNTS || round + 1 == detached))
 		return round;
-	return mono_reached(clock_now(), *hurry_at) ? suspicious : round + 1;
+	return round < suspicious && mono_reached(clock_now(), *hurry_at) ? suspicious : round + 1;
 }
 
 int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err)
@@ -305,14 +314,15 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 	enum claimers claimers = CLAIMERS_WRITING;
 	struct device_flow flow = { 0 };
 	int signal = SIGTERM, still_writes = 0;
+	enum remains remains;
 
 	/* mounts_end() tells there whom it ends. */
 	dup2(log, STDERR_FILENO);
 	close(log);
 	mounts_spare(is_of_package);
-	for (uint64_t round = 0;
-	     remains_end(taken, signal, search, claimers) || loop_check(keeper, taken, err);
-	     round = round_next(round, rounds - SUSPICIOUS_ROUNDS, &hurry_at, still_writes)) {
+	for (uint64_t round = 0; (remains = remains_end(taken, signal, search, claimers)) ||
+				 loop_check(keeper, taken, err);
+	     round = round_next(round, rounds, &hurry_at, still_writes, remains)) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
 				       "see whether its disk answers; look for a mount above it, "
@@ -320,9 +330,9 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 				       "%.200s: stays in use", taken->point);
 		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
 		still_writes = keeper->may_wait && device_still_writes(&flow, taken->number);
-		claimers = round + DETACHED_ROUNDS >= rounds	     ? CLAIMERS_ALL
-			   : still_writes && search != MOUNTS_HIDDEN ? CLAIMERS_NONE
-								     : CLAIMERS_WRITING;
+		claimers = round + DETACHED_ROUNDS >= rounds ? CLAIMERS_ALL
+			   : still_writes		     ? CLAIMERS_NONE
+							     : CLAIMERS_WRITING;
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
 		if (round + SUSPICIOUS_ROUNDS >= rounds)
 			search = MOUNTS_HIDDEN;

@@ -966,3 +966,23 @@ os.mkdir('$T/written')" &>/dev/null 3>&-
 	halt
 	[ -e "$T/written" ]
 }
+
+@test "the writes of a hidden user do not put off his end" {
+	local one other first second
+	twins
+	start "fs_name $one" "fs_directory /run/$P" 'halt_script_timeout 35'
+	await 'running*'
+	inside setsid -f python3 -Sc "
+import ctypes, os, threading, time
+def write():
+    file = os.open('/run/$P/file', os.O_RDWR | os.O_CREAT | os.O_SYNC)
+    os.mkdir('$T/began')
+    for _ in range(3000):
+        os.pwrite(file, bytes(512), 0)
+        time.sleep(0.1)
+threading.Thread(target=write).start()
+ctypes.CDLL(None).pthread_exit(None)" &>/dev/null 3>&-
+	eventually test -e "$T/began"
+	exec {first}<&- {second}<&-
+	halt
+}
