@@ -252,14 +252,20 @@ static int nesting_check(const struct keeper *keeper, const char *point, struct 
 
 /* ---- the driver ---- */
 
-static unsigned needs(const struct keeper *keeper, const struct resource *resource)
+static int is_guarded(const struct keeper *keeper, const struct resource *resource)
 {
-	const struct resource *group = volumes_of(keeper, resource->name);
 	char source[PATH_MAX];
 	struct err ignored;
 
-	if (source_resolve(keeper, resource->name, source, &ignored) == 0 &&
-	    storage_is_guarded(keeper, source))
+	return source_resolve(keeper, resource->name, source, &ignored) == 0 &&
+	       storage_is_guarded(keeper, source);
+}
+
+static unsigned needs(const struct keeper *keeper, const struct resource *resource)
+{
+	const struct resource *group = volumes_of(keeper, resource->name);
+
+	if (storage_is_guarded_in_time(keeper, resource, resource->name, is_guarded))
 		return 0;
 	return group ? volumes_driver.needs(keeper, group) : PROVEN_PROCESSES;
 }

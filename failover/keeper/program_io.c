@@ -18,16 +18,26 @@
 
 enum { LOOK_MAX_MS = 50, STUCK_MS = 5000, TRACER_TRIES = 10 };
 
+static const char *device_of(const struct resource *resource)
+{
+	for (unsigned i = 0; i < resource->settings_count; i++)
+		if (strcmp(resource->settings[i].name, "device") == 0)
+			return resource->settings[i].value ?: "";
+	return "";
+}
+
+static int is_guarded(const struct keeper *keeper, const struct resource *resource)
+{
+	return storage_is_guarded(keeper, device_of(resource));
+}
+
 static int acts_beyond_disks(const struct keeper *keeper, const struct resource *resource)
 {
 	const enum resource_reach reach = resource_reach(resource);
 
 	if (reach != REACH_OF_DEVICE)
 		return reach == REACH_BEYOND_DISKS;
-	for (unsigned i = 0; i < resource->settings_count; i++)
-		if (strcmp(resource->settings[i].name, "device") == 0)
-			return !storage_is_guarded(keeper, resource->settings[i].value ?: "");
-	return 1;
+	return !storage_is_guarded_in_time(keeper, resource, device_of(resource), is_guarded);
 }
 
 /* S5: with the lock won, the old processes can store nothing. */

@@ -36,6 +36,11 @@ int storage_refresh(const struct keeper *keeper, struct err *err);
 int storage_lies_on(const char *path, const char *const *paths, unsigned count);
 int storage_is_guarded(const struct keeper *keeper, const char *path);
 
+/* The answer of `is_guarded`, about what has that `name`. It may hang, and counts as 0 after 10 s (needs_io.c). */
+typedef int storage_question(const struct keeper *keeper, const struct resource *resource);
+int storage_is_guarded_in_time(const struct keeper *keeper, const struct resource *resource,
+			       const char *name, storage_question *is_guarded);
+
 /* RC_CONFIG: the device lies on a disk of another lock, and the package does not run with that lock's package. Its
  * writes would be refused, and that lock's release would unmount it. */
 int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err);

@@ -11,10 +11,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
-#include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "failover/keeper/storage.h"
@@ -35,7 +33,6 @@ enum {
 	START_TRIES = 2,
 	STOP_TRIES = 5,
 	AGAIN_MS = 200,
-	NEEDS_MS = 10000
 };
 
 /* The device mapper calls a volume "GROUP-VOLUME", and doubles each hyphen in both. */
@@ -338,45 +335,19 @@ static int own_id_read(const struct resource *resource, char id[ID_BYTES], struc
 
 /* ---- the driver ---- */
 
-/* The keeper itself asks this, and LVM may hang on any disk. So a child asks, and is given up in time.
- * That time is for all groups together, or packaged would take the keeper for hung.
- * When the lease has ended there is no time for that. */
+static int is_guarded(const struct keeper *keeper, const struct resource *resource)
+{
+	struct group_facts facts;
+	struct err ignored;
+
+	return group_read(keeper, resource, &facts, &ignored) == 0 && facts.is_guarded;
+}
+
 static unsigned needs(const struct keeper *keeper, const struct resource *resource)
 {
-	static int has_hung, left_ms = NEEDS_MS;
-	const mono_t until = mono_add_ms(clock_now(), left_ms);
-	struct pollfd answer = { .events = POLLIN };
-	char is_guarded = 0;
-	int ends[2];
-	pid_t pid;
-
-	if (has_hung || !storage_guards(keeper) || !mono_is_never(keeper->order.stop_by) ||
-	    pipe2(ends, O_CLOEXEC))
-		return PROVEN_PROCESSES;
-	pid = fork();
-	if (pid == 0) {
-		struct group_facts facts;
-		struct err ignored;
-
-		setpgid(0, 0);
-		prctl(PR_SET_NAME, "holdfast-call");
-		is_guarded = (char)(group_read(keeper, resource, &facts, &ignored) == 0 &&
-				    facts.is_guarded);
-		_exit(write(ends[1], &is_guarded, 1) != 1);
-	}
-	close(ends[1]);
-	answer.fd = ends[0];
-	has_hung = pid > 0 && poll(&answer, 1, left_ms) != 1;
-	left_ms = (int)mono_left_ms(clock_now(), until);
-	if (has_hung) {
-		kill(-pid, SIGKILL);
-		keeper_say("volume group %s: LVM does not answer; its disks count as not guarded",
-			   resource->name);
-	}
-	if (has_hung || read(ends[0], &is_guarded, 1) != 1)
-		is_guarded = 0;
-	close(ends[0]);
-	return is_guarded ? 0 : PROVEN_PROCESSES;
+	return storage_is_guarded_in_time(keeper, resource, resource->name, is_guarded)
+		       ? 0
+		       : PROVEN_PROCESSES;
 }
 
 static int is_unguarded(const struct volume *it, const void *keeper)

@@ -894,3 +894,20 @@ guest_add() {
 	on a holdfast package detach
 	on a holdfast package give-back --stop db
 }
+
+@test "a keeper that cannot read its disks for a tag still stops when it is told to" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	local uuid node
+	uuid=$(on a blkid -c /dev/null -o value -s UUID /dev/shared/db)
+	# A real machine has a node for each disk.
+	for node in a b; do
+		on $node sh -c 'at=/dev/loop$(stat -Lc %Lr /dev/shared/db); touch $at; mount --bind /dev/shared/db $at'
+	done
+	on a holdfast package add db --node a --node b --fs "UUID=$uuid:/run/db" -- sleep 900
+	nodes away data b
+	on a holdfast package move -t 1 db b || true
+	logged b 'package db starts on b'
+	eventually db_says a '.state == "running" and .on == ["a"]'
+	run ! grep 'hangs, and gets SIGKILL' "$NODES/log"
+	nodes back data b
+}

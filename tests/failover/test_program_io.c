@@ -2,7 +2,7 @@
  *
  * test_program_io.c - which proof a program waits for, in a package whose guarded disk is /guarded.
  *
- * LINK: keeperclient lockdclient failover/keeper/program_io.c
+ * LINK: keeperclient lockdclient failover/keeper/program_io.c failover/keeper/needs_io.c
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -42,7 +42,8 @@ static unsigned needs(const char *lines)
 
 	snprintf(text, sizeof text, "package_name p\n%s\n", lines);
 	assert_int_equal(package_read(&package, "f", text, strlen(text), &err), 0);
-	return program_needs(&(struct keeper){ .package = &package }, package.resources);
+	return program_needs(&(struct keeper){ .package = &package, .order.stop_by = MONO_NEVER },
+			     package.resources);
 }
 
 static void an_ejection_ends_no_address_and_no_other_mount(void **state)

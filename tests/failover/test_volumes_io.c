@@ -2,7 +2,7 @@
  *
  * test_volumes_io.c - what follows from the physical volumes that LVM reports.
  *
- * LINK: keeperclient failover/keeper/volumes_io.c
+ * LINK: keeperclient failover/keeper/volumes_io.c failover/keeper/needs_io.c
  */
 #include <errno.h>
 #include <glob.h>
