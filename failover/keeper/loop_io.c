@@ -52,6 +52,9 @@ static int exit_statuses[KEEP_ITEMS];
 /* For each call that had ended before this keeper began: when its child began. */
 static mono_t orphaned_since[KEEP_ITEMS];
 
+/* For each call: a fork has failed, and the log has told of it. */
+static char is_unforked[KEEP_ITEMS];
+
 static int has_news;   /* that are not written down yet */
 static int is_held_up; /* a call waits for an address */
 static mono_t read_at; /* the next try, if the order could not be read */
@@ -96,6 +99,7 @@ static void caller_forget(unsigned item)
 	fd_close(&CALLER(item));
 	memory.callers[item] = (struct known){ 0 };
 	exit_statuses[item] = 0;
+	is_unforked[item] = 0;
 	orphaned_since[item].ns = 0;
 }
 
@@ -300,6 +304,17 @@ static void step_after_end(struct keep_event event)
 	step(event);
 }
 
+/* The package itself may have taken all process numbers. To kill it needs none. */
+static void fork_failed(unsigned item)
+{
+	if (!is_unforked[item])
+		item_say(item, " must wait: fork: ", strerror(errno));
+	is_unforked[item] = 1;
+	if (core->run.phase == COPY_HALTING &&
+	    (core->items[item].call == CALL_KILL || core->items[item].call == CALL_CLEAR))
+		group_kill(keeper->group);
+}
+
 /* Returns 0 if all have begun or wait for an address, and memory and report are written. */
 static int calls_begin(void)
 {
@@ -324,7 +339,7 @@ static int calls_begin(void)
 		pid = call_fork(keeper, core, i, gate[0]);
 		failed |= pid < 0;
 		if (pid < 0) {
-			item_say(i, " must wait: fork: ", strerror(errno));
+			fork_failed(i);
 			continue;
 		}
 		stops_script |= (it->call == CALL_STOP || it->call == CALL_KILL) &&
@@ -593,7 +608,9 @@ static void news_write(void)
 	progress_say();
 	has_news = calls_begin() != 0;
 	if (has_news && !was_stuck)
-		keeper_say("cannot report or act, and tries again; is %s full?", keeper->folder);
+		keeper_say("cannot report or act, and tries again; is %s full, or the table of "
+			   "processes?",
+			   keeper->folder);
 	was_stuck = has_news;
 	has_news |= is_held_up;
 }

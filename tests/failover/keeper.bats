@@ -465,3 +465,16 @@ few_inodes() {
 	halt 'service none'
 	[ -e "$T/saved" ]
 }
+
+@test "a package that has taken all process numbers is killed by its keeper" {
+	local keeper
+	start "${SLEEPER[@]}" 'service_halt_timeout 1'
+	await 'running*'
+	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	inside setsid -f strace -o /dev/null -e inject=clone,clone3:error=EAGAIN -p "$keeper" &>/dev/null
+	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
+	ask tell halted
+	eventually is_gone '/bin/sleep 1001'
+	inside kill "$(inside awk '/^TracerPid/ { print $2 }' "/proc/$keeper/status")"
+	await 'halted * ended*'
+}
