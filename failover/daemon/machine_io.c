@@ -603,12 +603,18 @@ void machine_settle(void)
 int machine_begin(struct err *err)
 {
 	const struct cluster_conf *conf = packaged.world.conf;
+	struct clusterd_lease_times known;
 
 	/* Until clusterd tells, the lease is as long as it can be. */
 	lease.may_be_attached = 1;
 	lease.until = mono_add_ms(clock_now(), timing_lease_ms(conf->member_ms));
 	lease.stop_by = conf->policy == CLUSTER_FREEZE ? MONO_NEVER
 						       : mono_add_ms(lease.until, conf->stop_ms);
+	/* S6: but no restart of packaged prolongs it. */
+	if (clusterd_lease_read(&known) && known.until.ns) {
+		lease.until = known.until;
+		lease.stop_by = known.stop_by;
+	}
 	detach_begin();
 	return keepers_watch(&packaged.loop, machine_read, err);
 }

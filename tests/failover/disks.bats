@@ -911,3 +911,16 @@ guest_add() {
 	run ! grep 'hangs, and gets SIGKILL' "$NODES/log"
 	nodes back data b
 }
+
+@test "S6: no restart of packaged prolongs the lease" {
+	cluster 2 --packages --watchdog none --bmc --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add web --node a -- sleep 901
+	nodes signal STOP b
+	nodes signal STOP a clusterd
+	has_ended() {
+		nodes kill a packaged
+		nodes start a packaged
+		! on a pgrep -xf '(/[a-z/]*)?sleep 901'
+	}
+	eventually has_ended
+}
