@@ -912,6 +912,21 @@ guest_add() {
 	nodes back data b
 }
 
+@test "S5: no disks are taken away while an address of cmmodnet may be left" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	db_add 'halt_failure_policy block'
+	runs_on a
+	on a env SG_PACKAGE_NAME=db cmmodnet -a -i 10.13.1.50 10.13.1.0
+	# Its calls get no socket, so they cannot remove the address.
+	local keeper
+	keeper=$(on a pgrep -oxf 'holdfast-keeper db')
+	on a setsid -f strace -f -o /dev/null -e trace=socket -e inject=socket:error=EPERM -p "$keeper" &>/dev/null 3>&-
+	eventually on a grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
+	must a package-move '"name":"db"'
+	eventually db_says a '.nodes[0].state == "blocked" or .nodes[0].revoked'
+	run ! grep 'takes the disks away' db.log
+}
+
 @test "S6: no restart of packaged prolongs the lease" {
 	cluster 2 --packages --watchdog none --bmc --set 'MEMBER_TIMEOUT 5s'
 	on a holdfast package add web --node a -- sleep 901
