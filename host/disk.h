@@ -77,6 +77,8 @@ struct disk_options {
 			  * login of the second throws the session of the first out */
 	int64_t open_timeout_ms; /* also for the login of disk_reinstate() */
 	int read_only;
+	/* S7: it goes on from what a former process has written. So no write of that one may land after the opening. */
+	int follows_former;
 	/* Only DISK_SCSI is needed, so a block device is opened for reading. udev probes a disk when a writer closes it, and
 	 * takes the names of one that is away for good. */
 	int commands_only;

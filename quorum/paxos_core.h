@@ -92,9 +92,9 @@
  *
  *  - A block stays as it was written. diskhb/witness_core.h guards against disks that break this.
  *  - A node is one process at a time; the slot of the heartbeat sees to that. When an incarnation begins,
- *    the writes of the former one have landed, or never will (the wait in the claim of the slot). If
- *    another process writes to our block, incarnation and nonce show it, and the core ends:
- *    PAXOS_WHY_DUPLICATE.
+ *    the writes of the former one have landed, or never will (the wait in the claim of the slot; on
+ *    tgtd, the reset at the opening). If another process writes to our block, incarnation and nonce show
+ *    it, and the core ends: PAXOS_WHY_DUPLICATE.
  *  - A read shows one moment of the disk. A read that mixes moments is not noticed.
  *  - The first read of an incarnation shows the disk as it is; the node takes its own block over from it.
  *    Nothing can prove this, for this incarnation has written nothing yet. For the same reason a look

@@ -14,6 +14,7 @@
  *
  * tgtd answers the login while its storage still has a write of the old session. But it answers LOGICAL UNIT RESET
  * only when all commands of the unit have ended, and it aborts none of them. So there a reset follows step 3.
+ * One also follows the first login of a process that goes on from the writes of a former one.
  */
 #include <errno.h>
 #include <poll.h>
@@ -37,6 +38,7 @@ enum {
 	LOGOUT_MS = 600, /* more than the process waits for the target */
 	ALONG_BYTES = 4096,
 	RESET_FIRST_MS = 500,
+	RESETS_MAX = 4, /* further ones, in one opening */
 };
 
 struct iscsi_disk {
@@ -262,45 +264,6 @@ static int disk_prepare(struct iscsi_disk *disk, const struct disk_spec *spec, s
 	return rc;
 }
 
-static int iscsi_open(const struct disk_spec *spec, mono_t deadline, struct disk_facts *facts,
-		      void **backend, struct err *err)
-{
-	struct iscsi_disk *disk = calloc(1, sizeof *disk);
-	int rc;
-
-	if (!disk)
-		return err_set(err, RC_INTERNAL, NULL, "%s: out of memory", spec->name);
-	disk->spec = spec;
-	disk->wake = spec->wake;
-	disk->process = ISCSI_PROCESS_NONE;
-	disk->unit = (struct scsi_unit){ .transport = iscsi_transport,
-					 .device = disk,
-					 .name = spec->name };
-	rc = disk_prepare(disk, spec, err);
-	if (rc == 0)
-		rc = session_login(disk, deadline, err);
-	if (rc == 0)
-		rc = scsi_unit_open(&disk->unit, deadline, facts, err);
-	if (rc != 0) {
-		disk_free(disk);
-		return rc;
-	}
-	facts->kind = DISK_ISCSI;
-	facts->is_direct = 1;
-	*backend = disk;
-	return 0;
-}
-
-static void iscsi_exec(void *backend, const struct disk_job *job, struct disk_result *result)
-{
-	struct iscsi_disk *disk = backend;
-
-	scsi_unit_exec(&disk->unit, job, result);
-	if (job->op == DISK_WRITE && result->is_outstanding &&
-	    strcmp(disk->unit.facts.vendor, TGTD_VENDOR) == 0)
-		disk->reset_ms = RESET_FIRST_MS;
-}
-
 /* S7: wait until tgtd has ended the write of a former session. It never answers a reset that another has overtaken.
  * So the first wait is short, and the next login tries again. */
 static int former_write_await(struct iscsi_disk *disk, mono_t deadline, struct err *err)
@@ -341,6 +304,65 @@ static int iscsi_reinstate(void *backend, mono_t deadline, struct err *err)
 		disk->lost = *err;
 	}
 	return rc;
+}
+
+static int needs_reset(const struct iscsi_disk *disk)
+{
+	return strcmp(disk->unit.facts.vendor, TGTD_VENDOR) == 0;
+}
+
+/* The same for the writes of a former process. The unit is opened again, which clears the unit attentions of the reset. */
+static int former_process_await(struct iscsi_disk *disk, mono_t deadline, struct disk_facts *facts,
+				struct err *err)
+{
+	int rc, attempts = RESETS_MAX;
+
+	disk->reset_ms = RESET_FIRST_MS;
+	rc = former_write_await(disk, deadline, err);
+	while (rc == RC_UNREACHABLE && !atomic_load(&disk->wake->is_interrupted) &&
+	       mono_left_ms(clock_now(), deadline) > RESET_FIRST_MS && attempts-- > 0)
+		rc = iscsi_reinstate(disk, deadline, err);
+	return rc ?: scsi_unit_open(&disk->unit, deadline, facts, err);
+}
+
+static int iscsi_open(const struct disk_spec *spec, mono_t deadline, struct disk_facts *facts,
+		      void **backend, struct err *err)
+{
+	struct iscsi_disk *disk = calloc(1, sizeof *disk);
+	int rc;
+
+	if (!disk)
+		return err_set(err, RC_INTERNAL, NULL, "%s: out of memory", spec->name);
+	disk->spec = spec;
+	disk->wake = spec->wake;
+	disk->process = ISCSI_PROCESS_NONE;
+	disk->unit = (struct scsi_unit){ .transport = iscsi_transport,
+					 .device = disk,
+					 .name = spec->name };
+	rc = disk_prepare(disk, spec, err);
+	if (rc == 0)
+		rc = session_login(disk, deadline, err);
+	if (rc == 0)
+		rc = scsi_unit_open(&disk->unit, deadline, facts, err);
+	if (rc == 0 && spec->options.follows_former && needs_reset(disk))
+		rc = former_process_await(disk, deadline, facts, err);
+	if (rc != 0) {
+		disk_free(disk);
+		return rc;
+	}
+	facts->kind = DISK_ISCSI;
+	facts->is_direct = 1;
+	*backend = disk;
+	return 0;
+}
+
+static void iscsi_exec(void *backend, const struct disk_job *job, struct disk_result *result)
+{
+	struct iscsi_disk *disk = backend;
+
+	scsi_unit_exec(&disk->unit, job, result);
+	if (job->op == DISK_WRITE && result->is_outstanding && needs_reset(disk))
+		disk->reset_ms = RESET_FIRST_MS;
 }
 
 static void iscsi_idle(void *backend)

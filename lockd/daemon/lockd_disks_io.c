@@ -364,6 +364,7 @@ static void path_open(struct path *path)
 	const struct lockd_options *options = &path->lockd->options;
 	const struct disk_options disk = { .open_timeout_ms = OPEN_TIMEOUT_MS,
 					   .sector_bytes = path->sector_bytes,
+					   .follows_former = 1,
 					   .nexus = options->nexus };
 	struct err err;
 

@@ -712,23 +712,30 @@ static void tgt_restart_holding(char file[PATH_MAX])
 	assert_int_equal(chmod(file, S_ISVTX | 0600), 0);
 }
 
+/* Its timeout is answer 0. */
+static void write_held(struct disk_world *world, const char *path)
+{
+	const mono_t give_up = in_ms(WAIT_MS);
+	struct stat file;
+
+	write_stuck(world, 1, 50, 0x11);
+	while (stat(path, &file) != 0 || !(file.st_mode & S_IXUSR))
+		assert_true(mono_before(clock_now(), give_up));
+}
+
 /* S7: tgtd answers the new login while its storage still has a write of the old session. */
 static void test_write_held_by_the_storage(void **state)
 {
-	const mono_t give_up = in_ms(WAIT_MS);
 	struct disk_world world, peer;
 	const struct told *told;
 	char path[PATH_MAX];
-	struct stat file;
 
 	(void)state;
 	NEED_TGT();
 	tgt_restart_holding(path);
 	open_lun(&world, 1);
 	open_url(&peer, tgt_url(&tgt, 1), &(struct disk_options){ .nexus = 9 });
-	write_stuck(&world, 1, 50, 0x11);
-	while (stat(path, &file) != 0 || !(file.st_mode & S_IXUSR))
-		assert_true(mono_before(clock_now(), give_up));
+	write_held(&world, path);
 	/* Two logins: the first has given up its wait, and must not make the second forget the write. */
 	for (int login = 0; login < 2; login++) {
 		reinstate(&world);
@@ -746,6 +753,30 @@ static void test_write_held_by_the_storage(void **state)
 	assert_int_equal(world_told(&world, 0)->answer.kind, DISK_LATE);
 	assert_int_equal(world_read(&world, 50, 512)->data[9], 0x11);
 	world_end(&peer);
+	world_end(&world);
+}
+
+static void test_write_of_a_former_process(void **state)
+{
+	struct disk_options options = { .follows_former = 1, .open_timeout_ms = 5000 };
+	struct disk_world world;
+	char path[PATH_MAX];
+
+	(void)state;
+	NEED_TGT();
+	tgt_restart_holding(path);
+	open_lun(&world, 1);
+	write_held(&world, path);
+	world_end(&world);
+	world_init(&world);
+	assert_int_not_equal(world_open(&world, tgt_url(&tgt, 1), &options, &(struct err){ 0 }), 0);
+	world_end(&world);
+	assert_int_equal(chmod(path, 0600), 0);
+	options.open_timeout_ms = WAIT_MS;
+	open_url(&world, tgt_url(&tgt, 1), &options);
+	assert_int_equal(
+		world_scsi(&world, test_unit_ready, 6, DISK_NO_DATA, NULL, 0)->answer.status, 0);
+	assert_int_equal(world_read(&world, 50, 512)->data[9], 0x11);
 	world_end(&world);
 }
 
@@ -914,6 +945,7 @@ int main(void)
 		cmocka_unit_test(test_late_answer),
 		cmocka_unit_test(test_stopped_then_reinstated),
 		cmocka_unit_test(test_write_held_by_the_storage),
+		cmocka_unit_test(test_write_of_a_former_process),
 		cmocka_unit_test(test_reinstated_elsewhere),
 		cmocka_unit_test(test_close_while_hung),
 		cmocka_unit_test(test_silent_port),

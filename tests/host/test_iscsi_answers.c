@@ -28,11 +28,32 @@ struct script {
 	struct iscsi_answer login, inquiry;
 	size_t inquiry_bytes; /* of its answer; the rest never comes */
 	size_t data_bytes;    /* sent behind it */
+	int plays_tgtd;	      /* instead it is a disk of tgtd, and answers `reset` */
+	struct iscsi_answer reset;
 };
 
 static struct script script;
 static pthread_t thread;
 static int process_end;
+
+static void tgtd_answer(const struct iscsi_command *command)
+{
+	static const uint8_t standard[36] = "\0\0\0\0\37\0\0\0IET     ";
+	static const uint8_t identity[36] = {
+		0, 0x83, 0, 12, 1, 3, 0, 8, 0x50, 1, 2, 3, 4, 5, 6, 7
+	};
+	static const uint8_t capacity[36] = { [7] = 99, [10] = 2 }, modes[36] = { 3 };
+	const uint8_t *data = command->cdb[0] == 0x9e	? capacity
+			      : command->cdb[0] != 0x12 ? modes
+			      : command->cdb[1]		? identity
+							: standard;
+	struct iscsi_answer answer = { .bytes = command->bytes < 36 ? command->bytes : 36 };
+
+	if (command->is_reset)
+		answer = script.reset;
+	send(process_end, &answer, sizeof answer, MSG_NOSIGNAL);
+	send(process_end, data, answer.bytes, MSG_NOSIGNAL);
+}
 
 static void *process_main(void *unused)
 {
@@ -45,6 +66,12 @@ static void *process_main(void *unused)
 	if (recv(process_end, &start, sizeof start, MSG_WAITALL) == sizeof start &&
 	    send(process_end, &script.login, sizeof script.login, MSG_NOSIGNAL) > 0 &&
 	    recv(process_end, &command, sizeof command, MSG_WAITALL) == sizeof command) {
+		while (script.plays_tgtd) {
+			tgtd_answer(&command);
+			if (recv(process_end, &command, sizeof command, MSG_WAITALL) !=
+			    sizeof command)
+				break;
+		}
 		send(process_end, &script.inquiry, script.inquiry_bytes, MSG_NOSIGNAL);
 		send(process_end, data, script.data_bytes, MSG_NOSIGNAL);
 	}
@@ -148,12 +175,35 @@ static void test_half_an_answer(void **state)
 	assert_int_equal(refused().rc, RC_TIMEOUT);
 }
 
+/* S7: only "function complete" shows that the former writes have ended. */
+static void test_reset_fails(void **state)
+{
+	static const struct iscsi_answer resets[] = { { .status = 0 },
+						      { .status = 5 },
+						      { .lost.rc = RC_UNREACHABLE } };
+	const struct disk_options options = { .initiator = "iqn.2026-11.test:us",
+					      .follows_former = 1,
+					      .open_timeout_ms = 60000 };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof resets / sizeof *resets; i++) {
+		struct disk_world world;
+		struct err err = { 0 };
+
+		script = (struct script){ .plays_tgtd = 1, .reset = resets[i] };
+		world_init(&world);
+		assert_int_equal(world_open(&world, URL, &options, &err), i ? RC_UNREACHABLE : 0);
+		world_end(&world);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_words),
 		cmocka_unit_test(test_lengths),
 		cmocka_unit_test(test_half_an_answer),
+		cmocka_unit_test(test_reset_fails),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -310,8 +310,10 @@ static void test_resets_cost_no_request(void **state)
 	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
 	device.attentions = 3;
 	disk_result_init(&result);
+	result.submitted_at.ns = 1; /* S7: as if the first try had been stamped so */
 	scsi_unit_exec(&unit, &job, &result);
 	assert_int_equal(result.rc, 0);
+	assert_int_equal(result.submitted_at.ns, 1);
 	device.attentions = 1000;
 	disk_result_init(&result);
 	scsi_unit_exec(&unit, &job, &result);
