@@ -654,8 +654,10 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	}
 	if (run->phase == COPY_STARTING || run->phase == COPY_RUNNING)
 		keep_run_on(core);
-	if (run->phase == COPY_HALTING)
+	if (run->phase == COPY_HALTING) {
+		keep_halt_unforked(core, event->unforked_ms);
 		keep_halt_on(core);
+	}
 	for (unsigned i = 0; i <= core->count; i++) {
 		struct keep_item *it = &core->items[i];
 

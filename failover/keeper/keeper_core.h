@@ -169,6 +169,7 @@ struct keep_event {
 	int is_frozen; /* in every event: there is no lease, and by NO_QUORUM_POLICY no halt follows */
 	unsigned char has_written
 		[KEEP_ITEMS]; /* likewise: the disk that it stops, since the last event */
+	int64_t unforked_ms;  /* likewise: for so long a call has found no process to run in */
 	unsigned wish;
 	int is_to_run, restarts;
 };

@@ -198,6 +198,17 @@ void keep_roughen(struct keeper_core *core)
 	keep_act(core, ACT_KILL_ALL, 0);
 }
 
+/* The package itself may have taken all process numbers, and to kill it needs none. A lack that passes spoils no halt. */
+void keep_halt_unforked(struct keeper_core *core, int64_t ms)
+{
+	enum { ORDERLY_MS = 60000, FAILED_MS = 2000 };
+
+	if (ms < (core->run.halt_failure ? FAILED_MS : ORDERLY_MS))
+		return;
+	halt_failed(core, 1, "no process can be started for its halt");
+	keep_roughen(core);
+}
+
 void keep_halt_begin(struct keeper_core *core)
 {
 	if (core->run.phase == COPY_HALTING)

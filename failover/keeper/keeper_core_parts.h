@@ -73,6 +73,7 @@ void keep_halt_prolong(struct keeper_core *core, int64_t ms);
 void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
 		  const char *why);
 void keep_roughen(struct keeper_core *core);
+void keep_halt_unforked(struct keeper_core *core, int64_t ms);
 void keep_block(struct keeper_core *core);
 /* What is stuck gets one more try before the halt counts as blocked. */
 void keep_unblock(struct keeper_core *core);

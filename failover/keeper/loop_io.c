@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -52,11 +53,11 @@ static int exit_statuses[KEEP_ITEMS];
 /* For each call that had ended before this keeper began: when its child began. */
 static mono_t orphaned_since[KEEP_ITEMS];
 
-/* For each call: a fork has failed, and the log has told of it. */
-static char is_unforked[KEEP_ITEMS];
+/* For each call: since when its fork has failed; 0: it has not. */
+static mono_t unforked_since[KEEP_ITEMS];
 
 static int has_news;   /* that are not written down yet */
-static int is_held_up; /* a call waits for an address */
+static int is_held_up; /* a call waits for an address, or for its fork */
 static mono_t read_at; /* the next try, if the order could not be read */
 
 /* ---- children ---- */
@@ -99,7 +100,7 @@ static void caller_forget(unsigned item)
 	fd_close(&CALLER(item));
 	memory.callers[item] = (struct known){ 0 };
 	exit_statuses[item] = 0;
-	is_unforked[item] = 0;
+	unforked_since[item].ns = 0;
 	orphaned_since[item].ns = 0;
 }
 
@@ -245,6 +246,16 @@ static int is_frozen(void)
 	       mono_is_never(lease.stop_by) && mono_reached(clock_now(), lease.until);
 }
 
+static int64_t unforked_ms(void)
+{
+	int64_t most = 0;
+
+	for (unsigned i = 0; i <= core->count; i++)
+		if (unforked_since[i].ns)
+			most = MAX(most, mono_diff_ms(unforked_since[i], clock_now()));
+	return most;
+}
+
 static void step(struct keep_event event)
 {
 	struct keep_out out;
@@ -254,6 +265,7 @@ static void step(struct keep_event event)
 	event.has_inner_lock = group_has_lock_use(keeper->group);
 	if (event.has_inner_lock && !core->run.has_inner_lock)
 		keeper_say("it uses \"holdfast lock run\", so it does not fail fast");
+	event.unforked_ms = unforked_ms();
 	added_look(&event);
 	processes_look(&event);
 	lapses_look(&event);
@@ -304,15 +316,13 @@ static void step_after_end(struct keep_event event)
 	step(event);
 }
 
-/* The package itself may have taken all process numbers. To kill it needs none. */
 static void fork_failed(unsigned item)
 {
-	if (!is_unforked[item])
-		item_say(item, " must wait: fork: ", strerror(errno));
-	is_unforked[item] = 1;
-	if (core->run.phase == COPY_HALTING &&
-	    (core->items[item].call == CALL_KILL || core->items[item].call == CALL_CLEAR))
-		group_kill(keeper->group);
+	is_held_up = 1;
+	if (unforked_since[item].ns)
+		return;
+	item_say(item, " must wait: fork: ", strerror(errno));
+	unforked_since[item] = clock_now();
 }
 
 /* Returns 0 if all have begun or wait for an address, and memory and report are written. */
@@ -344,6 +354,7 @@ static int calls_begin(void)
 		}
 		stops_script |= (it->call == CALL_STOP || it->call == CALL_KILL) &&
 				driver_of(&keeper->package->resources[i - 1]) == &script_driver;
+		unforked_since[i].ns = 0;
 		memory.callers[i] = known_of(pid);
 		CALLER(i).fd = pidfd_open(pid, 0);
 		if (CALLER(i).fd < 0)

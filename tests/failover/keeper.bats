@@ -478,3 +478,18 @@ few_inodes() {
 	inside kill "$(inside awk '/^TracerPid/ { print $2 }' "/proc/$keeper/status")"
 	await 'halted * ended*'
 }
+
+@test "a fork that fails once kills nothing in an orderly halt" {
+	local keeper
+	script db 'case $1 in start) sleep 1002 & echo $! >pid ;; stop) kill "$(<pid)" && echo alive >>trace ;; esac; true'
+	script web '[ $1 != start ] || { sleep 1003 & }'
+	start "external_script $T/db" "external_script $T/web"
+	await 'running*'
+	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	# Stop, drain and clear of web.
+	inside setsid -f strace -o /dev/null -e inject=clone,clone3:error=EAGAIN:when=3 -p "$keeper" &>/dev/null
+	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
+	halt
+	logged 'clear must wait'
+	grep -qx alive "$T/trace"
+}

@@ -395,6 +395,23 @@ static void a_lost_lock_kills_at_once(void **state)
 	assert_int_equal(core.run.failure, FAILURE_SERVICE);
 }
 
+static const char *unforked(int64_t ms)
+{
+	return step((struct keep_event){ .kind = KEEP_TIME, .unforked_ms = ms });
+}
+
+/* The stop of a script has no deadline of its own. */
+static void a_halt_that_cannot_fork_kills_after_a_minute(void **state)
+{
+	(void)state;
+	running("external_script /x\n", 0);
+	THEN(unforked(600000), "");
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	THEN(unforked(59000), "");
+	THEN(unforked(60000), "cancel1 kill-all");
+	assert_int_equal(core.run.halt_failure, FAILURE_HALT_TIMEOUT);
+}
+
 static void a_script_keeps_its_time_after_a_lost_lock_only_if_its_disks_are_guarded(void **state)
 {
 	(void)state;
@@ -1011,6 +1028,7 @@ int main(void)
 		cmocka_unit_test(waiting_for_proof_is_not_timed),
 		cmocka_unit_test(restarts_count_in_a_window),
 		cmocka_unit_test(a_lost_lock_kills_at_once),
+		cmocka_unit_test(a_halt_that_cannot_fork_kills_after_a_minute),
 		cmocka_unit_test(
 			a_script_keeps_its_time_after_a_lost_lock_only_if_its_disks_are_guarded),
 		cmocka_unit_test(the_ladder_of_a_stop),
