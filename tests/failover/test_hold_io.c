@@ -329,6 +329,7 @@ static void a_free_that_hangs_holds_up_no_revocation(void **state)
 	static const struct keeper keeper = { .package = &package, .group = "group" };
 	const int before = frees;
 	struct err why;
+	int folder;
 
 	(void)state;
 	setenv("HOLDFAST_LOCKD_SOCKET", "/nonexistent/lockd.sock", 1);
@@ -340,6 +341,12 @@ static void a_free_that_hangs_holds_up_no_revocation(void **state)
 	hangs = 0;
 	assert_int_equal(hold_revoke(&keeper, &why), 0);
 	close(request_await(HOLD_RELEASING, "\"revoke\""));
+	/* S11: the tool has had the lock of the folder, and has ended. */
+	folder = open(own, O_RDONLY | O_CLOEXEC);
+	alarm(PATIENCE_MS / 1000);
+	assert_int_equal(flock(folder, LOCK_EX), 0);
+	alarm(0);
+	close(folder);
 }
 
 static void a_loop_device_bars_the_lock(void **state)
