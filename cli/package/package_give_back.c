@@ -2,6 +2,7 @@
  *
  * package_give_back.c - `holdfast package give-back`: hand a package that runs by hand over to the cluster, or stop it.
  */
+#include <fcntl.h>
 #include <unistd.h>
 
 #include "cli/package/by_hand.h"
@@ -18,14 +19,16 @@ const struct option_row package_give_back_options[] = {
 	{ 0 },
 };
 
-/* With quorum packaged takes the keeper's last report away, once the log has it. */
-static int stop_judge(struct admin *admin, const char *name)
+/* With quorum packaged takes the keeper's last report away, once the log has it. `alive` is that file of the copy, or -1. */
+static int stop_judge(struct admin *admin, const char *name, int alive)
 {
 	const char *node = admin->names[admin->self];
 	struct keeper_report report = { 0 };
 	struct err ignored;
 
-	if (keeper_read(name, &report, NULL)) {
+	if (pread(alive, report.text, sizeof report.text - 1, 0) > 0) {
+		report.halt_failure = FAILURE_HALT;
+	} else if (keeper_read(name, &report, NULL)) {
 		json_t *survey = packages_survey(NULL, name, &ignored),
 		       *here = package_here(name, node, &ignored);
 		const json_t *copy = member_named(member_named(survey, "packages", name), "nodes",
@@ -92,16 +95,23 @@ static int stop_order(struct admin *admin, const char *name)
 
 static int stop(struct admin *admin, const char *name)
 {
+	char path[PATH_MAX];
+	int alive, rc;
+
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would stop package %s on this node.", name);
 		return 0;
 	}
 	by_hand_record(admin, "stops", "");
-	if (stop_order(admin, name)) {
+	alive = open(keeper_path(path, name, "alive"), O_RDONLY | O_CLOEXEC);
+	rc = stop_order(admin, name);
+	if (rc)
 		by_hand_record(admin, "gives up stopping", "");
-		return admin->err.rc;
-	}
-	if (by_hand_await(admin, COPY_HALTED) || stop_judge(admin, name))
+	else
+		rc = by_hand_await(admin, COPY_HALTED) ?: stop_judge(admin, name, alive);
+	if (alive >= 0)
+		close(alive);
+	if (rc)
 		return admin->err.rc;
 	admin_say(admin, "done", "Package %s has stopped on this node.", name);
 	return 0;

@@ -13,7 +13,7 @@
  *	bell		a FIFO: one of these has changed, or a ping
  *	reserve		room for all others, when the file system is full
  *	reserve.N	inodes, likewise
- *	alive		locked while a keeper lives
+ *	alive		locked while a keeper lives; after a failed halt it tells why, to whoever has kept it open
  *	report		struct keeper_report			by the keeper
  *	memory		what the next keeper must know		the same
  *	result.N	how a call has ended			by the child that made it

@@ -161,6 +161,8 @@ int keeper_start(const char *name, const char *text, const struct keeper_order *
 		return folder_failed(name, err);
 	if (fcntl(alive, F_OFD_SETLK, &both) || fcntl(alive, F_OFD_SETLK, &second))
 		rc = err_set(err, RC_BUSY, NULL, "package %s has a keeper on this machine", name);
+	else if (text && ftruncate(alive, 0))
+		rc = folder_failed(name, err);
 	else
 		rc = text ? folder_fill(name, text, order, err) : keeper_tell(name, order, err);
 	if (rc == 0) {

@@ -233,5 +233,8 @@ int report_save(const struct keeper_core *core)
 		json_array_append_new(resources, resource_pack(core, i));
 	record = fields_pack(keeper_report_fields, &report);
 	json_object_set_new(record, "resources", resources);
+	/* S1: packaged takes the last report away, perhaps before `give-back --stop` has read it. */
+	if (report.state == COPY_HALTED && report.halt_failure)
+		(void)!pwrite(KEEPER_ALIVE_FD, report.text, sizeof report.text, 0);
 	return change_put(core, "report", record, &written);
 }

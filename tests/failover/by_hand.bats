@@ -662,3 +662,21 @@ a_cannot_tell() {
 	eventually grep 'b is not off' said
 	run ! on a pgrep -xf 'sleep 900'
 }
+
+@test "S1: give-back --stop tells of a halt that has failed, also after packaged has taken its report" {
+	cluster 2 --packages --watchdog 60
+	printf '%s\n' '#!/bin/sh' "[ ! -e $PWD/now ] || trap '' TERM" 'exec sleep 900' >deaf
+	chmod 755 deaf
+	on a holdfast package add db --node a --set halt_script_timeout=1 -- "$PWD/deaf"
+	eventually on a pgrep -xf 'sleep 900'
+	on a holdfast package stop db
+	touch now
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	eventually on a pgrep -xf 'sleep 900'
+	on a cmruncl
+	eventually db_says b '.nodes[0].state == "detached"'
+	# It looks again only when all is over.
+	run -1 on a strace -o /dev/null -e inject=clock_nanosleep:delay_exit=5s holdfast package give-back --stop db
+	[[ $output == *'did not stop in order: service db has not stopped within'* ]]
+}
