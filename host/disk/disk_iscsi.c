@@ -281,7 +281,7 @@ static int former_write_await(struct iscsi_disk *disk, mono_t deadline, struct e
 	if (disk->reset_ms < disk->spec->options.open_timeout_ms)
 		disk->reset_ms *= 2;
 	return err_set(err, RC_UNREACHABLE, "look at the storage behind the target",
-		       "%s: the target has not ended a write of the former session",
+		       "%s: the target has not ended an earlier write, of this node or another",
 		       disk->spec->name);
 }
 
