@@ -380,7 +380,7 @@ $(foreach t,$(HELPER_SOURCES),$(eval $(call test_program,$t,$(call linked_by,$t)
 # The adapter by which suites fake watchdog devices under $(B)/tests/watchdogd; never sanitized,
 # because it comes before the sanitizers' own libraries.
 WATCHDOG_FAKE := $(B)/tests/fake_watchdog.so
-TEST_PROGRAMS += $(B)/tests/watchdogd $(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so
+TEST_PROGRAMS += $(B)/tests/watchdogd $(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so $(B)/tests/held_write.so
 
 $(WATCHDOG_FAKE): tests/watchdog/preload/fake_watchdog.c $(B)/.flags
 $(B)/tests/faulty_sync.so: tests/cluster/preload/faulty_sync.c $(B)/.flags

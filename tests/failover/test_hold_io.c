@@ -181,7 +181,7 @@ static void the_tool_of_a_former_keeper_ends_before_the_next_begins(void **state
 	const int former = open(own, O_RDONLY | O_CLOEXEC), before = frees;
 
 	(void)state;
-	assert_int_equal(flock(former, LOCK_EX), 0);
+	assert_int_equal(flock(former, LOCK_SH), 0);
 	snprintf(mark, sizeof mark, "taking");
 	is_mounted = 0;
 	hold_release(&keeper);

@@ -439,3 +439,19 @@ teardown() { guard_teardown; }
 	run -120 lock a run db -- true
 	[[ $output == *"cannot be noted"* ]]
 }
+
+@test "S7: a lock disk on tgtd is not used while its storage has a write of the former lockd" {
+	truncate -s 4M slow
+	LD_PRELOAD=$HOLDFAST_BUILD/tests/held_write.so tgt_start slow iqn.2026-01.test:slow slow
+	holdfast disk init --name alpha "$tgt_url/1"
+	serve "$tgt_url/1"
+	daemon a 1
+	chmod +t slow
+	eventually test -x slow
+	kill -KILL "${pid[a]}"
+	wait "${pid[a]}" || true
+	daemon_start a 1
+	eventually is_over "${pid[a]}"
+	chmod -x slow
+	daemon a 1
+}
