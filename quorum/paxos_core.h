@@ -70,7 +70,8 @@
  *
  * It harms nothing. A disk gets no further request of this node until the late one has ended (S7), so the
  * node's writes land in order. And no write counts before a later read has shown it.
- * A write of a broken iSCSI session counts as ended only when the target has shown it (host/disk/disk_iscsi.c).
+ * This needs a target that ends the writes of a former session. tgtd does so only at a reset, which it gets only
+ * by iscsi:// and under its own vendor name (host/disk/disk_iscsi.c).
  *
  * ---- The ballot that is prepared in advance ----
  *

@@ -13,7 +13,7 @@
  *  4. Only then is it certain that the command will not act later.
  *
  * tgtd answers the login while its storage still has a write of the old session. But it answers LOGICAL UNIT RESET
- * only when all commands of the unit have ended, and it aborts none of them. So there a reset follows step 3.
+ * only when all commands of the unit have ended, and it aborts none that has begun. So there a reset follows step 3.
  * One also follows the first login of a process that goes on from the writes of a former one.
  */
 #include <errno.h>
