@@ -23,8 +23,7 @@
  * only the caller knows what to do about it. Once the session is lost, requests are answered
  * RC_UNREACHABLE until disk_reinstate() was called and its login worked. A write or SCSI command
  * that was on its way when the session broke is answered RC_UNREACHABLE with is_outstanding; its
- * DISK_LATE comes when the new login has made the target end it. tgtd needs more, and is known by its
- * vendor alone (host/disk/disk_iscsi.c).
+ * DISK_LATE comes when the new login has made the target end it. tgtd needs more (host/disk/disk_iscsi.c).
  *
  * A write is durable when its answer says rc 0. Opening clears the unit attentions that wait for the
  * path; those that come later, or with a new login, are passed up untouched. But a read or a write
@@ -69,6 +68,8 @@ struct disk_facts {
 	char lasting[DISK_ID_BYTES];
 	char vendor[9], product[17], revision[5]; /* INQUIRY; empty where has_scsi is 0 */
 	uint16_t versions[8]; /* its version descriptors (SPC-4, 6.6.2); 0: none */
+	int is_tgtd; /* it carries out a write that it has begun, also if the session or the registration ends */
+	int can_await; /* and we can wait for that: by iscsi://, or beside the kernel's initiator */
 };
 
 struct disk_options {
@@ -78,7 +79,7 @@ struct disk_options {
 			  * login of the second throws the session of the first out */
 	int64_t open_timeout_ms; /* also for the login of disk_reinstate() */
 	int read_only;
-	/* S7: it goes on from what a former process has written. So on tgtd, by iscsi://, the opening awaits those writes. */
+	/* S7: it goes on from what a former process or node has written. With facts.can_await the opening awaits those writes. */
 	int follows_former;
 	/* Only DISK_SCSI is needed, so a block device is opened for reading. udev probes a disk when a writer closes it, and
 	 * takes the names of one that is away for good. */

@@ -71,6 +71,11 @@ void doctor_pr(struct doctor *doctor)
 			    "none that count: istgt keeps no ejected node out");
 		return;
 	}
+	if (disk_facts(disk->disk->disk)->is_tgtd && !disk_facts(disk->disk->disk)->can_await)
+		report_find(&doctor->report, "late writes", REPORT_NOTE, NULL,
+			    "log in to tgtd from this machine, or let IO_DRAIN_TIME cover the "
+			    "slowest write",
+			    "tgtd cannot abort them, and a hypervisor lets nobody await them");
 	report_progress(&doctor->report, "%s: reservations", doctor_name(disk));
 	if (pr_ability_probe(disk->url, nexus_of_ability(), doctor_request_ms(doctor), &ability,
 			     &err) == 0)

@@ -75,6 +75,11 @@ struct disk_backend_ops {
 extern const struct disk_backend_ops disk_file_ops;  /* disk_file.c: files, block devices, sg */
 extern const struct disk_backend_ops disk_iscsi_ops; /* disk_iscsi.c */
 
+/* S7: wait until tgtd has ended all commands of a unit, by a short session beside the kernel's. fd: the kernel's device;
+ * id: its disk_facts.id. */
+int disk_iscsi_await(const struct disk_spec *spec, int fd, const char *id, mono_t deadline,
+		     struct err *err);
+
 /* disk_open() with the backend given. */
 int disk_open_backend(uv_loop_t *loop, const char *url, const char *name,
 		      const struct disk_options *options, const struct disk_backend_ops *ops,

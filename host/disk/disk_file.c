@@ -26,6 +26,7 @@
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/disk/disk_sg.h"
+#include "host/disk/iscsi_kernel.h"
 #include "host/disk_identity.h"
 #include "host/trust.h"
 
@@ -36,6 +37,9 @@ struct disk_file {
 	uint32_t sector_bytes;
 	struct disk_sg *sg; /* NULL: no SCSI */
 	struct scsi_unit unit;
+	const struct disk_spec *spec;
+	int can_await;	/* as in disk_facts */
+	int must_await; /* a write got no answer, and tgtd may still have it */
 };
 
 /* ---- errors ---- */
@@ -171,12 +175,31 @@ static void file_write(const struct disk_file *file, const struct disk_job *job,
 	}
 }
 
+static int writes_await(const struct disk_file *file, mono_t deadline, struct err *err)
+{
+	return disk_iscsi_await(file->spec, file->fd, file->unit.facts.id, deadline, err);
+}
+
+static void scsi_exec(struct disk_file *file, const struct disk_job *job,
+		      struct disk_result *result)
+{
+	if (file->must_await)
+		result->rc = writes_await(
+			file, mono_add_ms(clock_now(), file->spec->options.open_timeout_ms),
+			&result->err);
+	if (result->rc)
+		return;
+	scsi_unit_exec(&file->unit, job, result);
+	file->must_await = file->can_await && job->op == DISK_WRITE && result->rc &&
+			   result->status == SCSI_GOOD;
+}
+
 static void file_exec(void *backend, const struct disk_job *job, struct disk_result *result)
 {
 	struct disk_file *file = backend;
 
 	if (file->sg) {
-		scsi_unit_exec(&file->unit, job, result);
+		scsi_exec(file, job, result);
 		return;
 	}
 	result->submitted_at = clock_now();
@@ -324,6 +347,16 @@ static int facts_of_block(struct disk_file *file, const struct stat *status,
 	return 0;
 }
 
+static int has_kernel_session(int fd)
+{
+	char initiator[ISCSI_NAME_BYTES];
+	struct iscsi_lun url;
+	const int has = iscsi_kernel_find(fd, &url, initiator);
+
+	iscsi_url_wipe(&url);
+	return has;
+}
+
 /* Talk SCSI, if there is somebody who listens. `block` is what the block layer says of the same
  * descriptor, NULL for a generic node. */
 static int scsi_attach(struct disk_file *file, mono_t deadline, const struct disk_facts *block,
@@ -349,6 +382,7 @@ static int scsi_attach(struct disk_file *file, mono_t deadline, const struct dis
 		return rc;
 	}
 	scsi.is_read_only |= facts->is_read_only;
+	scsi.can_await = file->can_await = scsi.is_tgtd && has_kernel_session(file->fd);
 	*facts = scsi;
 	return 0;
 }
@@ -441,6 +475,7 @@ static int file_open(const struct disk_spec *spec, mono_t deadline, struct disk_
 		return err_set(err, RC_INTERNAL, NULL, "%s: out of memory", spec->name);
 	}
 	file->name = spec->name;
+	file->spec = spec;
 	rc = open_path(file, spec, &found, facts);
 	close(found.folder);
 	if (rc != 0)
@@ -452,6 +487,8 @@ static int file_open(const struct disk_spec *spec, mono_t deadline, struct disk_
 		rc = facts_find(file, spec, &status, deadline, facts, err);
 	if (rc == 0 && facts->sectors == 0)
 		rc = err_set(err, RC_CONFIG, "give it a size", "%s: has no sectors", spec->name);
+	if (rc == 0 && spec->options.follows_former && file->can_await)
+		rc = writes_await(file, deadline, err);
 	if (rc != 0) {
 		file_close(file);
 		return rc;

@@ -14,7 +14,10 @@
  *
  * tgtd answers the login while its storage still has a write of the old session. But it answers LOGICAL UNIT RESET
  * only when all commands of the unit have ended, and it aborts none that has begun. So there a reset follows step 3.
- * One also follows the first login of a process that goes on from the writes of a former one.
+ * One also follows the first login of whoever goes on from the writes of a former process or node.
+ *
+ * A device of the kernel's initiator gets its reset by a session of ours, too. The kernel's own would stop all units of its
+ * session meanwhile, and log in anew after 30 s. That costs their registrations on tgtd.
  */
 #include <errno.h>
 #include <poll.h>
@@ -25,12 +28,11 @@
 
 #include "base/text.h"
 #include "host/clock.h"
+#include "host/disk/iscsi_kernel.h"
 #include "host/disk/iscsi_process.h"
 #include "host/disk/iscsi_talk.h"
 #include "host/disk/scsi_block.h"
 #include "host/disk_identity.h"
-
-#define TGTD_VENDOR "IET"
 
 enum {
 	/* The process has so much less of the time for the login: it knows better what took so long. */
@@ -237,22 +239,34 @@ static void disk_free(struct iscsi_disk *disk)
 	free(disk);
 }
 
-/* Find out everything that is known without the network. */
-static int disk_prepare(struct iscsi_disk *disk, const struct disk_spec *spec, struct err *err)
+/* NULL: out of memory. */
+static struct iscsi_disk *disk_new(const struct disk_spec *spec, struct err *err)
+{
+	struct iscsi_disk *disk = calloc(1, sizeof *disk);
+
+	if (!disk) {
+		err_set(err, RC_INTERNAL, NULL, "%s: out of memory", spec->name);
+		return NULL;
+	}
+	disk->spec = spec;
+	disk->wake = spec->wake;
+	disk->process = ISCSI_PROCESS_NONE;
+	disk->unit = (struct scsi_unit){ .transport = iscsi_transport,
+					 .device = disk,
+					 .name = spec->name };
+	snprintf(disk->start.initiator, sizeof disk->start.initiator, "%s",
+		 spec->options.initiator);
+	return disk;
+}
+
+/* The name of our initiator port. It needs disk->start.url. */
+static int port_name(struct iscsi_disk *disk, struct err *err)
 {
 	static const uint8_t none[6];
+	const struct disk_spec *spec = disk->spec;
 	const struct disk_options *options = &spec->options;
-	int rc = iscsi_url_parse(spec->url, spec->name, &disk->start.url, err);
+	int rc = disk->start.initiator[0] ? 0 : iscsi_initiator_find(disk->start.initiator, err);
 
-	if (rc == 0 && disk->start.url.user[0] != '\0')
-		rc = iscsi_url_find_secret(&disk->start.url, spec->name, err);
-	if (rc != 0)
-		return rc;
-	if (options->initiator[0] == '\0')
-		rc = iscsi_initiator_find(disk->start.initiator, err);
-	else
-		snprintf(disk->start.initiator, sizeof disk->start.initiator, "%s",
-			 options->initiator);
 	disk->start.tcp_timeout_ms = options->open_timeout_ms;
 	if (memcmp(options->isid, none, sizeof none) == 0)
 		iscsi_isid_derive(disk->start.initiator, &disk->start.url, options->nexus,
@@ -265,24 +279,31 @@ static int disk_prepare(struct iscsi_disk *disk, const struct disk_spec *spec, s
 }
 
 /* S7: wait until tgtd has ended the write of a former session. It never answers a reset that another has overtaken.
- * So the first wait is short, and the next login tries again. */
+ * So the first wait is short, and the next login tries again. A read counts too, while its data cannot be sent. */
 static int former_write_await(struct iscsi_disk *disk, mono_t deadline, struct err *err)
 {
 	const mono_t until = mono_min(deadline, mono_add_ms(clock_now(), disk->reset_ms));
 	struct iscsi_command reset = { .is_reset = 1 };
 	struct iscsi_answer answer;
+	enum talk_end end = talk(disk, POLLOUT, &reset, sizeof reset, until);
 
-	if (talk(disk, POLLOUT, &reset, sizeof reset, until) == TALK_DONE &&
-	    talk(disk, POLLIN, &answer, sizeof answer, until) == TALK_DONE && answer.lost.rc == 0 &&
-	    answer.status == 0) {
+	if (end == TALK_DONE)
+		end = talk(disk, POLLIN, &answer, sizeof answer, until);
+	if (end == TALK_DONE && answer.lost.rc == 0 && answer.status == 0) {
 		disk->reset_ms = 0;
 		return 0;
 	}
+	if (end != TALK_TIME)
+		return err_set(err, RC_UNREACHABLE, "look at the network and at the target",
+			       "%s: the reset that awaits earlier writes has failed",
+			       disk->spec->name);
 	if (disk->reset_ms < disk->spec->options.open_timeout_ms)
 		disk->reset_ms *= 2;
-	return err_set(err, RC_UNREACHABLE, "look at the storage behind the target",
-		       "%s: the target has not ended an earlier write, of this node or another",
-		       disk->spec->name);
+	return err_set(
+		err, RC_UNREACHABLE,
+		"look at the storage behind tgtd, and end the connections of lost nodes there",
+		"%s: tgtd has not ended an earlier command, which may be a write",
+		disk->spec->name);
 }
 
 /* INQUIRY leaves unit attentions alone: what the target has to say about the new session is told to
@@ -306,14 +327,8 @@ static int iscsi_reinstate(void *backend, mono_t deadline, struct err *err)
 	return rc;
 }
 
-static int needs_reset(const struct iscsi_disk *disk)
-{
-	return strcmp(disk->unit.facts.vendor, TGTD_VENDOR) == 0;
-}
-
-/* The same for the writes of a former process. The unit is opened again, which clears the unit attentions of the reset. */
-static int former_process_await(struct iscsi_disk *disk, mono_t deadline, struct disk_facts *facts,
-				struct err *err)
+/* The same after the first login. */
+static int former_process_await(struct iscsi_disk *disk, mono_t deadline, struct err *err)
 {
 	int rc, attempts = RESETS_MAX;
 
@@ -322,36 +337,43 @@ static int former_process_await(struct iscsi_disk *disk, mono_t deadline, struct
 	while (rc == RC_UNREACHABLE && !atomic_load(&disk->wake->is_interrupted) &&
 	       mono_left_ms(clock_now(), deadline) > RESET_FIRST_MS && attempts-- > 0)
 		rc = iscsi_reinstate(disk, deadline, err);
+	return rc;
+}
+
+static int session_open(struct iscsi_disk *disk, mono_t deadline, struct disk_facts *facts,
+			struct err *err)
+{
+	int rc = port_name(disk, err);
+
+	if (rc == 0)
+		rc = session_login(disk, deadline, err);
 	return rc ?: scsi_unit_open(&disk->unit, deadline, facts, err);
 }
 
 static int iscsi_open(const struct disk_spec *spec, mono_t deadline, struct disk_facts *facts,
 		      void **backend, struct err *err)
 {
-	struct iscsi_disk *disk = calloc(1, sizeof *disk);
+	struct iscsi_disk *disk = disk_new(spec, err);
 	int rc;
 
 	if (!disk)
-		return err_set(err, RC_INTERNAL, NULL, "%s: out of memory", spec->name);
-	disk->spec = spec;
-	disk->wake = spec->wake;
-	disk->process = ISCSI_PROCESS_NONE;
-	disk->unit = (struct scsi_unit){ .transport = iscsi_transport,
-					 .device = disk,
-					 .name = spec->name };
-	rc = disk_prepare(disk, spec, err);
+		return err->rc;
+	rc = iscsi_url_parse(spec->url, spec->name, &disk->start.url, err);
+	if (rc == 0 && disk->start.url.user[0] != '\0')
+		rc = iscsi_url_find_secret(&disk->start.url, spec->name, err);
 	if (rc == 0)
-		rc = session_login(disk, deadline, err);
-	if (rc == 0)
-		rc = scsi_unit_open(&disk->unit, deadline, facts, err);
-	if (rc == 0 && spec->options.follows_former && needs_reset(disk))
-		rc = former_process_await(disk, deadline, facts, err);
+		rc = session_open(disk, deadline, facts, err);
+	/* The unit is opened again, which clears the unit attentions of the reset. */
+	if (rc == 0 && spec->options.follows_former && facts->is_tgtd)
+		rc = former_process_await(disk, deadline, err)
+			     ?: scsi_unit_open(&disk->unit, deadline, facts, err);
 	if (rc != 0) {
 		disk_free(disk);
 		return rc;
 	}
 	facts->kind = DISK_ISCSI;
 	facts->is_direct = 1;
+	facts->can_await = facts->is_tgtd;
 	*backend = disk;
 	return 0;
 }
@@ -361,7 +383,7 @@ static void iscsi_exec(void *backend, const struct disk_job *job, struct disk_re
 	struct iscsi_disk *disk = backend;
 
 	scsi_unit_exec(&disk->unit, job, result);
-	if (job->op == DISK_WRITE && result->is_outstanding && needs_reset(disk))
+	if (job->op == DISK_WRITE && result->is_outstanding && disk->unit.facts.is_tgtd)
 		disk->reset_ms = RESET_FIRST_MS;
 }
 
@@ -384,6 +406,41 @@ static void iscsi_close_disk(void *backend)
 	if (disk->process.fd >= 0 && shutdown(disk->process.fd, SHUT_WR) == 0)
 		talk(disk, POLLIN, &byte, 1, mono_add_ms(clock_now(), LOGOUT_MS));
 	disk_free(disk);
+}
+
+static int kernel_session_join(struct iscsi_disk *disk, int fd, const char *id, mono_t deadline,
+			       struct err *err)
+{
+	struct disk_facts facts = { 0 };
+
+	if (!iscsi_kernel_find(fd, &disk->start.url, disk->start.initiator))
+		return err_set(err, RC_UNREACHABLE, "see iscsiadm -m session",
+			       "%s: the kernel's session is gone", disk->spec->name);
+	if (session_open(disk, deadline, &facts, err)) {
+		snprintf(err->next, sizeof err->next,
+			 "let this machine log in to tgtd a second time, to await earlier writes");
+		return err->rc;
+	}
+	if (strcmp(facts.id, id) != 0) /* S12 */
+		return err_set(err, RC_CONFIG, "see iscsiadm -m session",
+			       "%s: a second session to %s finds another disk", disk->spec->name,
+			       disk->start.url.portal);
+	return 0;
+}
+
+int disk_iscsi_await(const struct disk_spec *spec, int fd, const char *id, mono_t deadline,
+		     struct err *err)
+{
+	struct iscsi_disk *disk = disk_new(spec, err);
+	int rc;
+
+	if (!disk)
+		return err->rc;
+	rc = kernel_session_join(disk, fd, id, deadline, err);
+	if (rc == 0)
+		rc = former_process_await(disk, deadline, err);
+	disk_free(disk);
+	return rc;
 }
 
 const struct disk_backend_ops disk_iscsi_ops = {

@@ -49,6 +49,15 @@ enum {
 
 /* ---- decoders ---- */
 
+/* Its admin can change the vendor, but not the version descriptors. */
+static int is_tgtd(const struct disk_facts *facts)
+{
+	static const uint16_t versions[8] = { 0x04c0, 0x0960, 0x0300 };
+
+	return strcmp(facts->vendor, "IET") == 0 ||
+	       memcmp(facts->versions, versions, sizeof versions) == 0;
+}
+
 int scsi_inquiry_decode(const uint8_t *data, size_t bytes, const char *name,
 			struct disk_facts *facts, struct err *err)
 {
@@ -72,6 +81,7 @@ int scsi_inquiry_decode(const uint8_t *data, size_t bytes, const char *name,
 	text_clean(facts->revision, sizeof facts->revision, (const char *)data + 32, 4);
 	for (size_t i = 0; i < sizeof facts->versions / sizeof *facts->versions; i++)
 		facts->versions[i] = 60 + 2 * i <= bytes ? be_get16(data + 58 + 2 * i) : 0;
+	facts->is_tgtd = is_tgtd(facts);
 	return 0;
 }
 

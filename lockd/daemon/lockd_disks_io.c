@@ -305,8 +305,15 @@ static void session_look(struct path *path, const struct disk_answer *answer)
 /* The heartbeat tells only that a disk fails. What needs the admin is told in full, once. */
 static void fault_tell(struct path *path, const struct disk_answer *answer)
 {
-	if (answer->kind != DISK_DONE || answer->rc != RC_CONFIG || path->told.rc ||
-	    path->slot->is_lost)
+	const struct disk_facts *facts = disk_facts(path->disk);
+	const int is_misfit = answer->kind == DISK_DONE && answer->rc == RC_CONFIG &&
+			      !path->told.rc;
+	/* The wait for a write that tgtd still has may outlast the request. */
+	const int is_awaiting = facts->kind == DISK_SG && facts->can_await &&
+				answer->rc == RC_UNREACHABLE &&
+				strcmp(path->told.text, answer->err->text) != 0;
+
+	if ((!is_misfit && !is_awaiting) || path->slot->is_lost)
 		return;
 	path->told = *answer->err;
 	lockd_say(path->lockd, DAEMON_WARN, "%s; %s", path->told.text,

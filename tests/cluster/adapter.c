@@ -229,6 +229,56 @@ static void loop_attach(const char *file, const char *node)
 	err(1, "no loop device");
 }
 
+/* ---- what the kernel's initiator would show in sysfs ---- */
+
+/* The folders above it are made. No text: it is a folder itself. */
+static void entry_make(const char *name, const char *entry, const char *text)
+{
+	char path[512];
+	FILE *file;
+
+	snprintf(path, sizeof path, ADAPTER_FOLDER ".session-%s/%s", name, entry);
+	for (char *slash = path; (slash = strchr(slash + 1, '/')); *slash = '/') {
+		*slash = '\0';
+		mkdir(path, 0755);
+	}
+	if (text &&
+	    (!(file = fopen(path, "we")) || fprintf(file, "%s\n", text) < 0 || fclose(file)))
+		err(1, "%s", path);
+}
+
+static void session_show(const char *name, const char *initiator, const char *text,
+			 const char *node)
+{
+	struct iscsi_url *url = iscsi_parse_full_url(session, text);
+	char *port = strrchr(url->portal, ':');
+	char entry[64], number[32], device[256], link[128];
+	struct stat status;
+
+	if (port)
+		*port++ = '\0';
+	entry_make(name, "iscsi_session/session1/targetname", url->target);
+	entry_make(name, "iscsi_session/session1/initiatorname", initiator);
+	entry_make(name, "iscsi_session/session1/username", "(null)");
+	entry_make(name, "connection1:0/iscsi_connection/connection1:0/persistent_address",
+		   url->portal);
+	entry_make(name, "connection1:0/iscsi_connection/connection1:0/persistent_port",
+		   port ?: "3260");
+	iscsi_destroy_url(url);
+	snprintf(entry, sizeof entry, "target1:0:0/1:0:0:%d/", lun);
+	entry_make(name, entry, NULL);
+	if (stat(node, &status))
+		err(1, "%s", node);
+	snprintf(number, sizeof number, "%u:%u", major(status.st_rdev), minor(status.st_rdev));
+	snprintf(device, sizeof device, ".session-%s/%s", name, entry);
+	snprintf(link, sizeof link, ADAPTER_SYSFS, (int)sizeof number, number);
+	unlink(link);
+	if (symlink(device, link))
+		err(1, "%s", link);
+}
+
+/* ---- main ---- */
+
 /* The server must not be the last user of a file system on its own disk: it would wait for itself at its exit. So it
  * leaves the machine's mount namespace, and another process keeps the loop device. */
 static void serve(void)
@@ -267,6 +317,7 @@ int main(int argc, char **argv)
 		serve();
 	close(fuse);
 	loop_attach(file, node);
+	session_show(argv[1], argv[2], argv[3], node);
 	if (rename(node, device))
 		err(1, "%s", device);
 	if (fork() == 0)

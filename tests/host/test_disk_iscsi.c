@@ -741,7 +741,7 @@ static void test_write_held_by_the_storage(void **state)
 		reinstate(&world);
 		told = world_read(&world, 50, 512);
 		assert_int_equal(told->answer.rc, RC_UNREACHABLE);
-		assert_non_null(strstr(told->err.text, "has not ended an earlier write"));
+		assert_non_null(strstr(told->err.text, "has not ended an earlier command"));
 		assert_int_equal(world_read(&peer, 50, 512)->answer.rc, 0);
 	}
 	for (size_t i = 0; i < world.count; i++)

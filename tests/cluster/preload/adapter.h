@@ -12,6 +12,8 @@
  * Filesystem unmounts whatever does. */
 #define ADAPTER_FOLDER "/run/shared/"
 #define ADAPTER_FILE ADAPTER_FOLDER ".%.64s"
+/* It stands for /sys/dev/block/MAJOR:MINOR/device. */
+#define ADAPTER_SYSFS ADAPTER_FOLDER ".device-%.*s"
 
 struct adapter_command {
 	uint8_t cdb[16], cdb_bytes, is_write, status;

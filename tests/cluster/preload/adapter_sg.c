@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * adapter_sg.c - preloaded on the machines of nodes.sh: passes SG_IO on a shared disk to its adapter.
+ * adapter_sg.c - preloaded on the machines of nodes.sh: passes SG_IO on a shared disk to its adapter, and shows
+ * that adapter's session in place of sysfs.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <scsi/sg.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -42,6 +45,20 @@ static int command_pass(const char *device, struct sg_io_hdr *io)
 		memcpy(io->dxferp, command.data, command.bytes);
 	}
 	return 0;
+}
+
+char *realpath(const char *path, char *real)
+{
+	char *(*next)(const char *, char *);
+	char link[128] = "";
+
+	*(void **)&next = dlsym(RTLD_NEXT, "realpath");
+	if (path && fnmatch("/sys/dev/block/*/device", path, FNM_PATHNAME) == 0) {
+		const char *number = path + strlen("/sys/dev/block/");
+
+		snprintf(link, sizeof link, ADAPTER_SYSFS, (int)strcspn(number, "/"), number);
+	}
+	return next(link[0] && access(link, F_OK) == 0 ? link : path, real);
 }
 
 int ioctl(int fd, unsigned long request, ...)
