@@ -61,6 +61,9 @@ int storage_is_guarded_in_time(const struct keeper *keeper, const struct resourc
 		keeper_say("%.200s: the search for its disks hangs; they count as not guarded",
 			   name);
 	}
+	if (pid < 0)
+		keeper_say("%.200s: no process can search for its disks; they count as not guarded",
+			   name);
 	if (has_hung || read(ends[0], &byte, 1) != 1)
 		byte = 0;
 	close(ends[0]);
