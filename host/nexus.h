@@ -23,13 +23,17 @@ enum {
 	NEXUS_LUN_LOOKS_COUNT = 64,
 	NEXUS_DOCTOR = 128, /* holdfast disk doctor; one process has two, one after the other */
 	NEXUS_DOCTOR_COUNT = 32,
+	NEXUS_AWAIT =
+		160, /* lockd, while it awaits the writes to a data disk; one for each of its own */
+	NEXUS_AWAIT_COUNT = 32,
 	NEXUS_DISK = 192, /* holdfast disk, for reading and writing */
 	NEXUS_DISK_COUNT = 64,
 };
 
 _Static_assert((int)NEXUS_BY_HAND < (int)NEXUS_LUN_LOOKS &&
 		       (int)NEXUS_LUN_LOOKS + (int)NEXUS_LUN_LOOKS_COUNT <= (int)NEXUS_DOCTOR &&
-		       (int)NEXUS_DOCTOR + (int)NEXUS_DOCTOR_COUNT <= (int)NEXUS_DISK &&
+		       (int)NEXUS_DOCTOR + (int)NEXUS_DOCTOR_COUNT <= (int)NEXUS_AWAIT &&
+		       (int)NEXUS_AWAIT + (int)NEXUS_AWAIT_COUNT <= (int)NEXUS_DISK &&
 		       (int)NEXUS_DISK + (int)NEXUS_DISK_COUNT <= UINT8_MAX + 1,
 	       "ranges are disjoint, and a byte");
 

@@ -376,11 +376,15 @@ const struct pr_facts *pr_paths_facts(struct pr_paths *paths)
 	facts->paths = paths->beyond;
 	facts->paths_up = 0;
 	facts->problem.rc = 0;
+	facts->awaits_by = NULL;
 	for (const struct path *path = paths->list; path < paths->list + PR_PATHS_MAX; path++) {
 		facts->paths += path->url != NULL;
 		facts->paths_up += (unsigned)path->is_up;
 		if (path->url && !path->is_up && path->err.rc)
 			facts->problem = path->err;
+		if (path->disk && disk_facts(path->disk)->can_await &&
+		    (path->is_up || !facts->awaits_by))
+			facts->awaits_by = path->url;
 	}
 	if (facts->paths == 0 || paths->beyond > 0)
 		err_set(&facts->problem, RC_CONFIG, "see multipath -ll",

@@ -41,6 +41,8 @@ struct pr_facts {
 	int reserves;			/* 1, 0, or -1 until the first answer; then it stays */
 	int stays_renamed; /* pr_paths_is_renamed() held when the paths were last chosen */
 	unsigned paths, paths_up;
+	const char *
+		awaits_by; /* the URL of a path with disk_facts.can_await, if possible one that is up; NULL: none */
 	uint64_t keys[PR_FACTS_KEYS_MAX]; /* the first registrations that the last probe read */
 	unsigned keys_count;
 	struct err problem; /* of a path that is down; rc 0: none is known */

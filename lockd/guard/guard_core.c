@@ -61,6 +61,7 @@ static void take_begin(struct guard_core *core, const struct guard_event *event,
 		mono_add_ms(core->now, (int64_t)core->config.patience_ms + core->config.drain_ms));
 	for (unsigned d = 0; d < core->config.disks; d++) {
 		core->disks[d].drained_at = MONO_NEVER;
+		core->disks[d].is_awaited = 0;
 		core->disks[d].proof = event->is_unsettled ? GUARD_PROOF_DRAINED
 							   : GUARD_PROOF_RESERVED;
 	}
@@ -179,6 +180,19 @@ static void drain_note(const struct guard_core *core, struct guard_disk *disk)
 	}
 }
 
+/* It runs beside the drain. A machine that has been writing has followed the former holder before. */
+static void await_note(const struct guard_core *core, struct guard_disk *disk,
+		       const struct guard_sight *sight)
+{
+	if (disk->next != GUARD_JOB_NONE) {
+		disk->is_awaited = 0;
+	} else if (sight->can_await && !disk->is_awaited && !core->is_handed &&
+		   !core->memory.is_dirty) {
+		disk->next = GUARD_JOB_AWAIT;
+		disk->is_seen = 1;
+	}
+}
+
 static void sight_take(struct guard_core *core, unsigned d, enum guard_job done,
 		       const struct guard_sight *sight, struct guard_out *out)
 {
@@ -204,8 +218,10 @@ static void sight_take(struct guard_core *core, unsigned d, enum guard_job done,
 		core->memory.found_open |= UINT32_C(1) << d;
 	if (disk->victim_holds)
 		core->memory.found_open &= ~(UINT32_C(1) << d);
-	if (core->stage == GUARD_TAKING)
+	if (core->stage == GUARD_TAKING) {
 		drain_note(core, disk);
+		await_note(core, disk, sight);
+	}
 }
 
 /* ---- answers ---- */
@@ -222,6 +238,10 @@ static void job_done(struct guard_core *core, const struct guard_event *event,
 		return;
 	disk->look_at = mono_add_ms(core->now, core->config.interval_ms);
 	disk->term_token = core->term_asked + 1;
+	if (event->is_awaited) {
+		disk->is_awaited = 1;
+		disk->look_at = core->now;
+	}
 	if (done == GUARD_JOB_EJECT && core->stage == GUARD_TAKING)
 		proof_note(core, disk, event->sight);
 	if (event->sight && event->sight->cannot_reserve) {

@@ -22,7 +22,8 @@
  *  1. A node starts its command only after it has registered and then read its term as the newest.
  *  2. So whoever started under an earlier term was registered before our term was decided.
  *  3. We look after that decision, so we see its key and eject it.
- *  4. Its writes under way end with PREEMPT AND ABORT, or within the drain.
+ *  4. Its writes under way end with PREEMPT AND ABORT, or within the drain. tgtd cannot abort, but it can tell when they have
+ *     ended. There every take also waits for that word.
  *  5. It does not register again, because it finds our reservation at its next look.
  *
  * A winner that was paused harms nothing:
@@ -94,7 +95,7 @@ static inline int guard_key_is_by_hand(uint64_t key)
 	return pr_key_incarnation(key) == 0;
 }
 
-/* Every job ends with a look. */
+/* Every job but AWAIT ends with a look. */
 enum guard_job {
 	GUARD_JOB_NONE,
 	GUARD_JOB_LOOK,
@@ -102,6 +103,7 @@ enum guard_job {
 	GUARD_JOB_RESERVE,
 	GUARD_JOB_EJECT, /* a key; its reservation becomes ours */
 	GUARD_JOB_UNREGISTER,
+	GUARD_JOB_AWAIT, /* the end of all writes that the target has begun */
 };
 
 /* What a disk showed at the end of a job. */
@@ -114,6 +116,7 @@ struct guard_sight {
 	unsigned paths_in, paths_out; /* paths that are up: with our key, and without */
 	int has_one_path;	      /* and the data goes through it */
 	int has_aborted;	      /* EJECT: by PREEMPT AND ABORT */
+	int can_await;		      /* the disk has GUARD_JOB_AWAIT */
 };
 
 enum guard_term { GUARD_TERM_UNKNOWN, GUARD_TERM_OURS, GUARD_TERM_NEWER };
@@ -142,6 +145,7 @@ struct guard_event {
 	/* DONE */
 	unsigned disk;
 	const struct guard_sight *sight; /* NULL: the disk could not be read */
+	int is_awaited;			 /* AWAIT has succeeded */
 	/* TERM */
 	uint64_t token;
 	enum guard_term term;
@@ -201,6 +205,7 @@ struct guard_disk {
 	mono_t look_at;
 	mono_t drained_at; /* MONO_NEVER: the disk is not ours alone yet */
 	enum guard_proof proof;
+	int is_awaited; /* since the last change */
 };
 
 struct guard_core {

@@ -10,11 +10,14 @@
 
 #include "base/crc32c.h"
 #include "host/clock.h"
+#include "host/nexus.h"
 
 _Static_assert((int)LOCKD_GUARDS_MAX <= (int)GUARD_DISKS_MAX, "one lock may have all disks");
 
 /* In I/O timeouts. A job outlasts a path that hangs; a take or a release outlasts that job. */
 enum { JOB_TIMEOUTS = 2, PATIENCE_TIMEOUTS = 4, PATIENCE_LEAST_MS = 3000 };
+
+enum { AWAIT_MS = 2500 }; /* a take outlasts it, and so can tell why it has failed */
 
 enum { MULTIPATHD_INTERVAL_MS = 2000 };
 
@@ -38,6 +41,42 @@ uint32_t guard_key_cluster(const struct guard *guard)
 }
 
 /* ---- actions ---- */
+
+static void await_done(struct disk *disk, const struct err *err, void *context)
+{
+	struct guard_unit *unit = context;
+	struct guard *guard = unit->guard;
+
+	unit->awaiting = NULL;
+	unit->failure = disk ? (struct err){ .rc = 0 } : *err;
+	if (disk && (!disk_facts(disk)->can_await ||
+		     strcmp(disk_facts(disk)->id, pr_io_facts(unit->io)->id) != 0)) /* S12 */
+		err_set(&unit->failure, RC_STATE, "see holdfast disk doctor",
+			"%s: has changed while it was taken", disk_name(disk));
+	if (disk)
+		disk_close(disk);
+	guard_step(guard, &(struct guard_event){ .kind = GUARD_EVENT_DONE,
+						 .disk = (unsigned)(unit - guard->units),
+						 .is_awaited = unit->failure.rc == 0 });
+}
+
+/* A further opening does it, so that the paths and their registrations stay as they are. guard_step() ends a job that
+ * could not begin. */
+static void await_begin(struct guard_unit *unit)
+{
+	struct lockd *lockd = unit->guard->lockd;
+	const char *url = pr_io_facts(unit->io)->awaits_by;
+	const struct disk_options options = {
+		.open_timeout_ms = AWAIT_MS,
+		.nexus = NEXUS_AWAIT + lockd->options.nexus % NEXUS_AWAIT_COUNT,
+		.follows_former = 1,
+		.commands_only = 1,
+	};
+
+	if (url)
+		(void)disk_open_start(&lockd->loop, url, &options, await_done, NULL, unit,
+				      &unit->awaiting, &unit->failure);
+}
 
 static void job_begin(struct guard *guard, const struct guard_action *action)
 {
@@ -114,7 +153,9 @@ static uint64_t step_once(struct guard *guard, struct guard_event *event)
 	for (size_t i = 0; i < out.count; i++) {
 		const struct guard_action *action = &out.actions[i];
 
-		if (action->kind == GUARD_ACTION_JOB)
+		if (action->kind == GUARD_ACTION_JOB && action->job == GUARD_JOB_AWAIT)
+			await_begin(&guard->units[action->disk]);
+		else if (action->kind == GUARD_ACTION_JOB)
 			job_begin(guard, action);
 		else if (action->kind == GUARD_ACTION_REMEMBER)
 			remember(guard);
@@ -138,14 +179,27 @@ static void multipathd_tell(const struct guard *guard, unsigned d, const char *m
 				      unit->is_persistent);
 }
 
+/* The answer to something that could not begin. Returns whether there is one. */
+static int refusal_make(const struct guard *guard, uint64_t term_token, struct guard_event *event)
+{
+	*event = (struct guard_event){ .kind = GUARD_EVENT_TERM,
+				       .token = term_token,
+				       .term = GUARD_TERM_UNKNOWN };
+	for (unsigned d = 0; !term_token && d < guard->units_count; d++)
+		if (guard->core.disks[d].job == GUARD_JOB_AWAIT && !guard->units[d].awaiting) {
+			*event = (struct guard_event){ .kind = GUARD_EVENT_DONE, .disk = d };
+			return 1;
+		}
+	return term_token != 0;
+}
+
 void guard_step(struct guard *guard, struct guard_event *event)
 {
 	uint64_t refused = step_once(guard, event);
+	struct guard_event refusal;
 
-	while (refused)
-		refused = step_once(guard, &(struct guard_event){ .kind = GUARD_EVENT_TERM,
-								  .token = refused,
-								  .term = GUARD_TERM_UNKNOWN });
+	while (refusal_make(guard, refused, &refusal))
+		refused = step_once(guard, &refusal);
 	for (unsigned d = 0; d < guard->units_count; d++) {
 		if (guard->core.disks[d].job == GUARD_JOB_UNREGISTER)
 			guard->units[d].is_ours = 0;
@@ -220,6 +274,7 @@ static void job_done(const struct pr_result *result, const struct pr_core *engin
 		.paths_out = (unsigned)__builtin_popcount(result->outside),
 		.has_one_path = !facts->is_session && !facts->map[0],
 		.has_aborted = result->aborted,
+		.can_await = facts->awaits_by != NULL,
 	};
 	struct guard_event event = { .kind = GUARD_EVENT_DONE, .disk = d };
 
@@ -345,6 +400,8 @@ static void timer_closed(struct boot_timer *timer)
 void guard_close(struct guard *guard)
 {
 	for (unsigned d = 0; d < guard->units_count; d++) {
+		if (guard->units[d].awaiting)
+			disk_open_cancel(guard->units[d].awaiting);
 		pr_io_close(guard->units[d].io);
 		guard_multipathd_close(guard->units[d].multipathd);
 	}

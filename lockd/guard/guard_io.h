@@ -28,6 +28,7 @@ struct guard_unit {
 	struct guard *guard;
 	const char *url;
 	struct pr_io *io;
+	struct disk_opening *awaiting; /* GUARD_JOB_AWAIT; NULL: none is under way */
 	struct guard_multipathd *multipathd;
 	int is_ours, is_persistent; /* at the last look: reserved by our key; with APTPL */
 	struct err failure;	    /* of the last change that was tried; rc 0: none */

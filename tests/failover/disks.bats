@@ -446,6 +446,21 @@ guards_change_behind_a() {
 	[[ $(grep -A1 'won in term' db.log | tail -n 2) =~ term\ 2.*drained|term\ 4.*reserved ]]
 }
 
+@test "S5: no takeover while tgtd still has a write of the former holder" {
+	NODES_TGTD_PRELOAD=$HOLDFAST_BUILD/tests/held_write.so cluster 2 --packages --shared db --watchdog 60
+	db_add
+	runs_on a
+	chmod +t "$NODES/db.shared"
+	eventually test -x "$NODES/db.shared"
+	nodes power off a
+	says_why() { [[ $(on b holdfast package why db) == *'tgtd has not ended an earlier command'* ]]; }
+	eventually says_why
+	story_is 'a starts'
+	chmod -x "$NODES/db.shared"
+	runs_on b
+	nothing_is_lost b
+}
+
 @test "a package that is frozen stops when its node learns that the others have gone on" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s' --set 'NO_QUORUM_POLICY freeze'
 	# It has no lock, so lockd does not end it.

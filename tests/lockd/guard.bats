@@ -440,6 +440,25 @@ teardown() { guard_teardown; }
 	[[ $output == *"cannot be noted"* ]]
 }
 
+@test "S5: no take while tgtd, under whatever vendor, has a write of the former holder" {
+	truncate -s 4M slow
+	LD_PRELOAD=$HOLDFAST_BUILD/tests/held_write.so tgt_start slow iqn.2026-01.test:slow slow
+	tgt slow --op update --mode logicalunit --tid 1 --lun 1 --params vendor_id=ACME
+	guards=(--guard "db=$tgt_url/1")
+	nodes a b
+	holds a
+	writes a 1
+	chmod +t slow
+	echo write >&"${writer_in[a1]}"
+	eventually test -x slow
+	kill -STOP "${pid[a]}" "${runner[a]}"
+	wants b
+	eventually logged b.run 'tgtd has not ended an earlier command'
+	[ ! -e b.key ]
+	chmod -x slow
+	started b
+}
+
 @test "S7: a lock disk on tgtd is not used while its storage has a write of the former lockd" {
 	truncate -s 4M slow
 	LD_PRELOAD=$HOLDFAST_BUILD/tests/held_write.so tgt_start slow iqn.2026-01.test:slow slow

@@ -164,6 +164,48 @@ static void old_answer_about_the_term_is_ignored(void **state)
 	assert_int_equal(out.count, 0);
 }
 
+static void take_awaits_the_writes_after_its_last_change(void **state)
+{
+	struct guard_sight sight = ours, late = ours;
+
+	(void)state;
+	sight.can_await = late.can_await = 1;
+	late.keys_count = 2;
+	taking(0);
+	assert_int_equal(shows(&sight), GUARD_JOB_AWAIT);
+	STEP(.kind = GUARD_EVENT_DONE);
+	STEP(.kind = GUARD_EVENT_TICK, .now = guard_core_deadline(&core));
+	assert_int_equal(shows(&sight), GUARD_JOB_AWAIT);
+	STEP(.kind = GUARD_EVENT_DONE, .is_awaited = 1);
+	assert_int_equal(shows(&late), GUARD_JOB_EJECT);
+	assert_int_equal(shows(&sight), GUARD_JOB_AWAIT);
+	STEP(.kind = GUARD_EVENT_DONE, .is_awaited = 1);
+	shows(&sight);
+	assert_int_equal(core.stage, GUARD_TAKING); /* the drain counts all the same */
+}
+
+/* What was awaited for an earlier term says nothing of the holders since. */
+static void each_take_awaits_anew(void **state)
+{
+	struct guard_sight sight = ours;
+
+	(void)state;
+	sight.can_await = 1;
+	begin((struct guard_memory){ 0 });
+	for (int term = 0; term < 2; term++) {
+		STEP(.kind = GUARD_EVENT_TAKE, .key = OURS);
+		assert_int_equal(shows(&sight), GUARD_JOB_AWAIT);
+		STEP(.kind = GUARD_EVENT_DONE, .is_awaited = 1);
+		shows(&sight);
+		assert_int_equal(core.stage, GUARD_HELD);
+		STEP(.kind = GUARD_EVENT_RELEASE);
+		shows(&sight);
+	}
+	holding(GUARD_EVENT_TAKE);
+	shows(&sight);
+	assert_int_equal(core.stage, GUARD_HELD);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -176,6 +218,8 @@ int main(void)
 		cmocka_unit_test(disk_stays_reserved_after_a_takeover),
 		cmocka_unit_test(ejected_machine_opens_no_disk),
 		cmocka_unit_test(old_answer_about_the_term_is_ignored),
+		cmocka_unit_test(take_awaits_the_writes_after_its_last_change),
+		cmocka_unit_test(each_take_awaits_anew),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

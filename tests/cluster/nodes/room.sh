@@ -107,7 +107,7 @@ room_disks() {
 	local disk
 	truncate -s 8M "$NODES"/{lock,data}.disk
 	[ "$lock" = tgtd ] || [ -n "$guard${shared[*]}" ] || return 0
-	detached sh -c 'exec tgtd -f --iscsi portal=0.0.0.0:3260 >/run/tgtd/log 2>&1'
+	detached env LD_PRELOAD="${NODES_TGTD_PRELOAD:-}" sh -c 'exec tgtd -f --iscsi portal=0.0.0.0:3260 >/run/tgtd/log 2>&1'
 	patiently tgtadm --lld iscsi --op show --mode target 2>/dev/null
 	for disk in lock data; do
 		ip address add "10.13.0.${portal[$disk]}/24" dev lan0

@@ -28,6 +28,8 @@ Lab (the argument of a case)
     lab.lun(size_mib=16)            a Lun of a tgtd of our own; guests that get it see /dev/sdX with
                                     reservations; needs root (or user namespaces)
     with lab.target_stopped():      our tgtd stands still and answers nothing
+    with lab.write_held(lun, write): its storage holds one write back; write() may cause it
+    lab.tgtadm(words)               a command to it
     lab.lun_of(guest, iqn, number=0, port=3260, initiator=None)  a Lun that a guest offers by iSCSI
                                     (LIO: iscsi_target_mod); it needs forwards=[port]. Another
                                     initiator is another I_T nexus, also in one and the same guest

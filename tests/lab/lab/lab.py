@@ -43,7 +43,7 @@ class Lab:
         self._networks: list[Network] = []
         self._bmcs: list[Bmc] = []
         self._disks = 0
-        self._tgtd = Tgtd(self.folder, self.spawn)
+        self._tgtd = Tgtd(self.folder, self.spawn, programs.parent / "tests/held_write.so")
 
     # ---- what a case asks for --------------------------------------------------------------------
 
@@ -65,6 +65,21 @@ class Lab:
     def lun(self, size_mib: int = 16) -> Lun:
         """A new LUN."""
         return self._tgtd.add(size_mib)
+
+    def tgtadm(self, words: str) -> None:
+        """To our tgtd. Its targets are the LUNs, numbered from 1."""
+        self._tgtd.admin(*words.split())
+
+    @contextlib.contextmanager
+    def write_held(self, lun: Lun, write=lambda: None):
+        """The storage holds the next write back meanwhile; see tests/host/preload/held_write.c."""
+        lun.path.chmod(0o1600)
+        write()
+        self.until(lambda: lun.path.stat().st_mode & 0o100, 60, "a write to be held back")
+        try:
+            yield
+        finally:
+            lun.path.chmod(0o600)
 
     @contextlib.contextmanager
     def target_stopped(self):

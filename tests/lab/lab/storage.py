@@ -44,6 +44,7 @@ class Tgtd:
     """A private tgtd: its portal on a free port of 127.0.0.1, its control socket in our folder."""
     folder: pathlib.Path
     spawn: object
+    preload: pathlib.Path
     luns: list[Lun] = field(default_factory=list)
     process: subprocess.Popen | None = None
     port: int = 0
@@ -55,10 +56,10 @@ class Tgtd:
         tid = len(self.luns) + 1
         lun = Lun(make_file(self.folder / f"lun{tid}.img", size_mib),
                   f"{IQN}:lun{tid}", f"127.0.0.1:{self.port}")
-        self._admin("--op", "new", "--mode", "target", "--tid", str(tid), "--targetname", lun.iqn)
-        self._admin("--op", "new", "--mode", "logicalunit", "--tid", str(tid), "--lun", "1",
+        self.admin("--op", "new", "--mode", "target", "--tid", str(tid), "--targetname", lun.iqn)
+        self.admin("--op", "new", "--mode", "logicalunit", "--tid", str(tid), "--lun", "1",
                     "--backing-store", str(lun.path))
-        self._admin("--op", "bind", "--mode", "target", "--tid", str(tid),
+        self.admin("--op", "bind", "--mode", "target", "--tid", str(tid),
                     "--initiator-address", "ALL")
         self.luns.append(lun)
         return lun
@@ -71,7 +72,8 @@ class Tgtd:
             self.port = _free_port()
             self.process = self.spawn(
                 "tgtd", [*_as_root(), "/usr/sbin/tgtd", "-f", "-C", "0",
-                         "--iscsi", f"portal=127.0.0.1:{self.port}"], env=self._environment())
+                         "--iscsi", f"portal=127.0.0.1:{self.port}"],
+                env={**self._environment(), "LD_PRELOAD": str(self.preload)})
             if self._answers():
                 return
         raise CaseFailed("tgtd does not start; it needs root, or user namespaces, and a folder "
@@ -82,7 +84,7 @@ class Tgtd:
         while now() < end and self.process.poll() is None:
             try:
                 socket.create_connection(("127.0.0.1", self.port), timeout=1).close()
-                self._admin("--op", "show", "--mode", "sys")
+                self.admin("--op", "show", "--mode", "sys")
                 return True
             except (OSError, CaseFailed):
                 # A port that someone else has: his connection would be taken for ours.
@@ -92,7 +94,8 @@ class Tgtd:
                     pass
         return False
 
-    def _admin(self, *arguments: str) -> None:
+    def admin(self, *arguments: str) -> None:
+        """tgtadm."""
         done = subprocess.run(["tgtadm", "-C", "0", "--lld", "iscsi", *arguments],
                               env=self._environment(), capture_output=True, text=True, timeout=20)
         if done.returncode:

@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Writes that tgtd still has, behind the kernel's own iSCSI initiator (S5, S7)."""
+
+import lockd
+import multipath
+from lab import case
+from lab.storage import IQN
+
+HELD = "tgtd has not ended an earlier command"
+LOCK_DISK, DATA_DISK = "/dev/sda", "/dev/sdb"
+
+
+def log_in(lab, guest, luns):
+    """The targets want CHAP. Only the kernel is told the password."""
+    guest.run(f"""set -e
+        for m in crc32c_generic sd_mod sg iscsi_tcp; do module $m; done
+        mkdir -p /run/lock/iscsi
+        echo InitiatorName={IQN}:{guest.name} >/etc/iscsi/initiatorname.iscsi""", within=90)
+    guest.start("exec iscsid -f", name="iscsid")
+    lab.tgtadm("--op new --mode account --user lab --password twelve-letters")
+    for target, (lun, device) in enumerate(luns, 1):
+        lab.tgtadm(f"--op bind --mode account --tid {target} --user lab")
+        guest.run(f"""set -e
+            node="iscsiadm -m node -T {lun.iqn} -p {lun.portal.replace('127.0.0.1', '10.0.2.2')}"
+            $node -o new
+            $node -o update -n node.session.auth.authmethod -v CHAP
+            $node -o update -n node.session.auth.username -v lab
+            $node -o update -n node.session.auth.password -v twelve-letters
+            $node --login
+            until [ -b {device} ]; do usleep 100000; done""", within=90)
+
+
+@case("a take, and a lock disk after a broken session, wait for the write that tgtd holds", bound=400)
+def held_write(lab):
+    lock, data = lab.lun(), lab.lun()
+    node = lockd.Node(lab, "a", 1, [], device=LOCK_DISK, host_network=True, memory_mib=384,
+                      files=multipath.files(lab))
+    guest = node.guest
+    log_in(lab, guest, [(lock, LOCK_DISK), (data, DATA_DISK)])
+    guest.run(f"holdfast disk init --name lab --nodes 4 {LOCK_DISK}", within=60)
+    node.options = f"--lease 60s --io-timeout 2s --drain 100 --priority 0 --guard db={DATA_DISK}"
+    node.start(watchdog="--timeout 30")
+
+    def write():
+        guest.start(f"dd if=/dev/urandom of={DATA_DISK} bs=4096 count=1 oflag=direct", name="dd")
+
+    guest.run("holdfast lock run db -- true", within=60)
+    with lab.write_held(data, write):
+        take = guest.start("holdfast lock run db -- true", name="take")
+        take.wait_line(HELD, within=60)
+    lab.check(take.wait(60) == 0, "the take goes on when the write has landed")
+
+    with lab.write_held(lock):
+        before = lock.path.read_bytes()
+        lab.tgtadm("--op delete --mode conn --tid 1 --sid 1 --cid 0")
+        told = lab.now()
+        lab.until(lambda: any(line.time > told and HELD in line.text for line in node.lockd.lines),
+                  40, "lockd to tell of the write")
+        lab.check(lock.path.read_bytes() == before, "no newer write has overtaken it")
+    guest.run("holdfast lock run db -- true", within=60)
