@@ -544,6 +544,20 @@ named_disk_runs() {
 
 move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other disks here' db.log; }
 
+@test "S10: the stop of a detached copy that was ejected meanwhile does not make its machine clean" {
+	cluster 2 --packages --shared db --watchdog none
+	db_add
+	runs_on a
+	must a package-detach
+	nodes stop a
+	nodes stop b
+	on b lockd --by-hand take db
+	on a lockd --by-hand release db
+	on b lockd --by-hand release db
+	run ! on a lockd --by-hand take db
+	[[ $output == *'was ejected'* ]]
+}
+
 @test "S12: a name that leads to another disk starts nothing there, until the lock is broken" {
 	named_disk_runs
 	eventually could_eject b
