@@ -11,7 +11,7 @@
 #include "failover/daemon/packaged.h"
 #include "host/program.h"
 
-enum { LOG_PAGE_BYTES = 8000, VALIDATE_MS = 300000, PROBE_MS = 10000 };
+enum { LOG_PAGE_BYTES = 8000, LOG_READS_MAX = 2, VALIDATE_MS = 300000, PROBE_MS = 10000 };
 
 /* ---- what several ops share ---- */
 
@@ -413,7 +413,8 @@ struct errand {
 	char path[PATH_MAX], text[LOG_PAGE_BYTES];
 	off_t offset;
 	ssize_t bytes;	     /* or -errno */
-	struct errand *next; /* in `scripts` */
+	struct errand *next; /* in `logs` or `scripts` */
+	int is_reading;	     /* in `logs`: a worker has it */
 };
 
 static void errand_gone(struct rpc_call *call)
@@ -441,6 +442,11 @@ static void errand_end(struct errand *it, json_t *answer, const struct err *err)
 		rpc_call_ok(it->call, answer);
 	free(it);
 }
+
+/* A read may hang for ever, and the four workers of libuv also kill what outlasts the lease (S4). So reads take turns. */
+static struct errand *logs;
+
+static void logs_go_on(void);
 
 static void log_read(uv_work_t *work)
 {
@@ -472,6 +478,12 @@ static void log_answer(uv_work_t *work, int status)
 	ssize_t at = 0;
 
 	(void)status;
+	for (struct errand **link = &logs; *link; link = &(*link)->next)
+		if (*link == it) {
+			*link = it->next;
+			break;
+		}
+	logs_go_on();
 	if (it->bytes < 0)
 		err_set(&err, RC_INTERNAL, NULL, "%s: %s", it->path, strerror((int)-it->bytes));
 	while (at < it->bytes) {
@@ -491,16 +503,47 @@ static void log_answer(uv_work_t *work, int status)
 		   &err);
 }
 
+static int log_may_be_read(const char *path)
+{
+	unsigned reading = 0;
+
+	for (const struct errand *it = logs; it; it = it->next) {
+		if (it->is_reading && strcmp(it->path, path) == 0)
+			return 0;
+		reading += (unsigned)it->is_reading;
+	}
+	return reading < LOG_READS_MAX;
+}
+
+static void logs_go_on(void)
+{
+	for (struct errand **link = &logs, *it; (it = *link);) {
+		if (!it->is_reading && !it->call) {
+			*link = it->next;
+			free(it);
+			continue;
+		}
+		if (!it->is_reading && log_may_be_read(it->path)) {
+			it->is_reading = 1;
+			uv_queue_work(&packaged.loop, &it->work, log_read, log_answer);
+		}
+		link = &it->next;
+	}
+}
+
 static void log_run(struct rpc_call *call, unsigned p)
 {
 	const struct package *package = packaged.world.packages[p];
-	struct errand *it = errand_begin(call);
+	struct errand *it = errand_begin(call), **last = &logs;
 
 	it->offset = json_object_get(call->request, "offset")
 			     ? member_number(call->request, "offset")
 			     : -1;
 	keeper_log_path(package->name, package->log_file, it->path, sizeof it->path);
-	uv_queue_work(&packaged.loop, &it->work, log_read, log_answer);
+	while (*last)
+		last = &(*last)->next;
+	*last = it;
+	logs_go_on();
 }
 
 static void validated(void *errand, const struct child_result *result)

@@ -132,7 +132,8 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 	};
 	if (fact->state == COPY_DETACHED)
 		fact->must_rest = !turn_is_due(mono_add_ms(lease.again_at, REST_MS));
-	else if (fact->state == COPY_HALTED && drop_ins_delay(package))
+	/* A kill goes by the package's name, and would hit the next copy. */
+	else if (fact->state == COPY_HALTED && (local->killing.data || drop_ins_delay(package)))
 		fact->must_rest = 1;
 	fact->is_left = (uint8_t)local->report.is_left;
 	fact->is_revoked = local->has_keeper && local->report.is_revoked &&
@@ -421,6 +422,7 @@ static void kill_done(uv_work_t *work, int status)
 {
 	(void)status;
 	work->data = NULL;
+	packaged.has_changed = 1;
 }
 
 void machine_kill(struct local *local)

@@ -163,7 +163,8 @@ static void files_take(struct local *local, int was_here, const struct keeper_re
 	const int was_detached = !was_here || local->report.state == COPY_DETACHED;
 
 	local->lacks_order = !order && !was_here;
-	if (order)
+	local->owes_order &= was_here;
+	if (order && !local->owes_order)
 		local->order = *order;
 	else if (local->lacks_order)
 		local->order = (struct keeper_order){ .wanted = COPY_RUNNING,
