@@ -459,6 +459,10 @@ guards_change_behind_a() {
 	chmod -x "$NODES/db.shared"
 	runs_on b
 	nothing_is_lost b
+	doctor_warns() { [[ $(on b holdfast disk doctor /dev/shared/db 2>&1) == *'lets nobody await them'* ]]; }
+	run ! doctor_warns
+	on b sh -c 'rm /run/shared/.device-*'
+	doctor_warns
 }
 
 @test "a package that is frozen stops when its node learns that the others have gone on" {
