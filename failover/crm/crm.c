@@ -57,7 +57,8 @@ static const json_t *ask(const char *op, json_t *fields)
 
 	json_decref(answer);
 	while (rpc_client_ask(&clusterd_daemon, op, json_copy(fields), ASK_MS, &answer, &err)) {
-		if (err.rc != RC_UNREACHABLE && err.rc != RC_TIMEOUT && err.rc != RC_STATE)
+		/* Only these say that the agent has asked amiss. All else is the daemons' trouble. */
+		if (err.rc == RC_CONFIG || err.rc == RC_PRIVILEGE || err.rc == RC_UNSUPPORTED)
 			fail(1, err.text);
 		if (mono_reached(clock_now(), until)) {
 			unreached_note();

@@ -119,6 +119,18 @@ needs_link() { unshare --net sh -c "ip link add name one type veth && ip link ad
 	[ -e "$T/up" ]
 }
 
+@test "a daemon that has too many clients is no failure of the agent" {
+	: >"$T/unreached"
+	HOLDFAST_UNREACHED=$T/unreached SG_NODE=a run ! python3 -c '
+import os, socket, subprocess, sys
+crowd = [socket.socket(socket.AF_UNIX) for _ in range(70)]
+for client in crowd:
+    client.connect(os.environ["HOLDFAST_CLUSTERD_SOCKET"])
+sys.exit(subprocess.call(sys.argv[1:]))' "$HOLDFAST_BUILD/libexec/holdfast/compat/crm_attribute" -n ready -G
+	[[ $output == *' clients'* ]]
+	[ -s "$T/unreached" ]
+}
+
 @test "the tools of Pacemaker answer as agents expect" {
 	crm crm_master -Q -l reboot -v 100
 	[ "$(crm crm_attribute -N a -l reboot -n master-x -G -q)" = 100 ]
