@@ -2,16 +2,11 @@
  *
  * look_io.c - the ops that leave the log as it is; see packaged.h and docs/packaged-protocol.md.
  */
-#include <errno.h>
-#include <fcntl.h>
-#include <sys/param.h>
-#include <unistd.h>
-
 #include "base/text.h"
 #include "failover/daemon/packaged.h"
 #include "host/program.h"
 
-enum { LOG_PAGE_BYTES = 8000, LOG_READS_MAX = 2, VALIDATE_MS = 300000, PROBE_MS = 10000 };
+enum { VALIDATE_MS = 300000, PROBE_MS = 10000 };
 
 /* ---- what several ops share ---- */
 
@@ -408,13 +403,10 @@ static void allow_run(struct rpc_call *call)
 /* ---- what takes time ---- */
 
 struct errand {
-	uv_work_t work;
 	struct rpc_call *call; /* NULL: the client has gone */
-	char path[PATH_MAX], text[LOG_PAGE_BYTES];
-	off_t offset;
-	ssize_t bytes;	     /* or -errno */
-	struct errand *next; /* in `logs` or `scripts` */
-	int is_reading;	     /* in `logs`: a worker has it */
+	char path[PATH_MAX];   /* of the keeper */
+	struct errand *next;   /* in `scripts` */
+	char package[PACKAGE_NAME_BYTES];
 };
 
 static void errand_gone(struct rpc_call *call)
@@ -427,7 +419,7 @@ static struct errand *errand_begin(struct rpc_call *call)
 	struct errand *it = allocated(calloc(1, sizeof *it));
 
 	it->call = call;
-	call->data = it->work.data = it;
+	call->data = it;
 	call->gone = errand_gone;
 	return it;
 }
@@ -441,109 +433,6 @@ static void errand_end(struct errand *it, json_t *answer, const struct err *err)
 	else
 		rpc_call_ok(it->call, answer);
 	free(it);
-}
-
-/* A read may hang for ever, and the four workers of libuv also kill what outlasts the lease (S4). So reads take turns. */
-static struct errand *logs;
-
-static void logs_go_on(void);
-
-static void log_read(uv_work_t *work)
-{
-	struct errand *it = work->data;
-	const int fd = keeper_log_open(it->path, O_RDONLY);
-	off_t size;
-
-	if (fd < 0) {
-		it->bytes = errno == ENOENT ? 0 : -errno;
-		it->offset = 0;
-		return;
-	}
-	size = lseek(fd, 0, SEEK_END);
-	if (it->offset < 0 || it->offset > size)
-		it->offset = MAX(size - LOG_PAGE_BYTES, 0);
-	it->bytes = pread(fd, it->text, sizeof it->text, it->offset);
-	if (it->bytes < 0)
-		it->bytes = -errno;
-	close(fd);
-}
-
-/* A line that is not whole waits for the next page, unless it is the only one. */
-static void log_answer(uv_work_t *work, int status)
-{
-	struct errand *it = work->data;
-	char clean[LOG_PAGE_BYTES + 2];
-	struct err err = { 0 };
-	size_t length = 0;
-	ssize_t at = 0;
-
-	(void)status;
-	for (struct errand **link = &logs; *link; link = &(*link)->next)
-		if (*link == it) {
-			*link = it->next;
-			break;
-		}
-	logs_go_on();
-	if (it->bytes < 0)
-		err_set(&err, RC_INTERNAL, NULL, "%s: %s", it->path, strerror((int)-it->bytes));
-	while (at < it->bytes) {
-		const char *end = memchr(it->text + at, '\n', (size_t)(it->bytes - at));
-		const ssize_t next = end ? end - it->text + 1 : it->bytes;
-
-		if (!end && at)
-			break;
-		length += text_clean(clean + length, sizeof clean - 1 - length, it->text + at,
-				     (size_t)(next - at));
-		clean[length++] = '\n';
-		at = next;
-	}
-	errand_end(it,
-		   json_pack("{s:s%, s:I, s:s}", "text", clean, length, "offset",
-			     (json_int_t)it->offset + at, "path", it->path),
-		   &err);
-}
-
-static int log_may_be_read(const char *path)
-{
-	unsigned reading = 0;
-
-	for (const struct errand *it = logs; it; it = it->next) {
-		if (it->is_reading && strcmp(it->path, path) == 0)
-			return 0;
-		reading += (unsigned)it->is_reading;
-	}
-	return reading < LOG_READS_MAX;
-}
-
-static void logs_go_on(void)
-{
-	for (struct errand **link = &logs, *it; (it = *link);) {
-		if (!it->is_reading && !it->call) {
-			*link = it->next;
-			free(it);
-			continue;
-		}
-		if (!it->is_reading && log_may_be_read(it->path)) {
-			it->is_reading = 1;
-			uv_queue_work(&packaged.loop, &it->work, log_read, log_answer);
-		}
-		link = &it->next;
-	}
-}
-
-static void log_run(struct rpc_call *call, unsigned p)
-{
-	const struct package *package = packaged.world.packages[p];
-	struct errand *it = errand_begin(call), **last = &logs;
-
-	it->offset = json_object_get(call->request, "offset")
-			     ? member_number(call->request, "offset")
-			     : -1;
-	keeper_log_path(package->name, package->log_file, it->path, sizeof it->path);
-	while (*last)
-		last = &(*last)->next;
-	*last = it;
-	logs_go_on();
 }
 
 static void validated(void *errand, const struct child_result *result)
@@ -626,7 +515,7 @@ static void probe_run(struct rpc_call *call, unsigned p)
 		rpc_call_ok(call, NULL);
 }
 
-/* Who waits for "package-script". Their text is the name of the package. */
+/* Who waits for "package-script". */
 static struct errand *scripts;
 
 static void script_probed(void *errand, const struct child_result *result)
@@ -634,7 +523,7 @@ static void script_probed(void *errand, const struct child_result *result)
 	const struct errand *first = errand;
 
 	for (struct errand **at = &scripts, *it; (it = *at);) {
-		if (strcmp(it->text, first->text) != 0) {
+		if (strcmp(it->package, first->package) != 0) {
 			at = &it->next;
 			continue;
 		}
@@ -652,13 +541,13 @@ static void script_run(struct rpc_call *call, unsigned p)
 	struct errand *it = scripts;
 	char text[PACKAGE_TEXT_MAX];
 
-	while (it && strcmp(it->text, package->name) != 0)
+	while (it && strcmp(it->package, package->name) != 0)
 		it = it->next;
 	package_write(package, 1, text);
 	it = it ? errand_begin(call) : keeper_ask(call, "--script", text, PROBE_MS, script_probed);
 	if (!it)
 		return;
-	snprintf(it->text, sizeof it->text, "%s", package->name);
+	snprintf(it->package, sizeof it->package, "%s", package->name);
 	it->next = scripts;
 	scripts = it;
 }
@@ -672,7 +561,7 @@ const struct look_op look_ops[] = {
 	{ "package-here", NULL, list_here_run },
 	{ "package-why", NULL, why_run },
 	{ "package-plan", plan_run, NULL },
-	{ "package-log", NULL, log_run },
+	{ "package-log", NULL, log_read_run },
 	{ "package-config", NULL, config_run },
 	{ "package-public-config", NULL, config_run },
 	{ "package-reset", NULL, reset_run },

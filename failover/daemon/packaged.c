@@ -149,6 +149,7 @@ static void settle(uv_prepare_t *handle)
 	turn_settle();
 	machine_settle();
 	spares_settle();
+	log_reads_settle();
 	hangs_settle();
 	events_send();
 	boot_timer_set(&timer, wake_at);

@@ -19,6 +19,7 @@
  *	apply_io.c	the files of packages that they bring
  *	look_io.c	what they ask to see
  *	list_io.c	of that, where packages run
+ *	log_read_io.c	and their log files
  *	alias_io.c	which names lead to the same device
  *	value_io.c	values of nodes, and monitored subnets
  *	drop_in_io.c	keeps systemd from starting the units of packages by itself
@@ -406,6 +407,11 @@ void drop_ins_settle(void);
 
 /* Must its start wait? Until systemd has reloaded, its units could pull in those of other packages. */
 int drop_ins_delay(const struct package *package);
+
+/* ---- log_read_io.c ---- */
+
+void log_read_run(struct rpc_call *call, unsigned p);
+void log_reads_settle(void);
 
 /* ---- spare_io.c ---- */
 
