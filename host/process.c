@@ -15,7 +15,7 @@
 /* The fields behind the name in "pid (name) state ppid ...", proc_pid_stat(5). */
 enum { FIELD_STATE, FIELD_PARENT, FIELD_THREADS = 17, FIELD_START = 19, FIELDS };
 
-int process_look(pid_t pid, struct process *process)
+static int look_once(pid_t pid, struct process *process)
 {
 	char path[64], text[1024];
 	const char *fields[FIELDS], *at;
@@ -43,6 +43,12 @@ int process_look(pid_t pid, struct process *process)
 	/* One whose first thread has ended while others run looks like a zombie too. */
 	return strchr("ZX", process->state) && strtol(fields[FIELD_THREADS], NULL, 10) <= 1 ? -1
 											    : 0;
+}
+
+/* A process seems gone for a moment while a thread other than its first one calls execve(2). */
+int process_look(pid_t pid, struct process *process)
+{
+	return look_once(pid, process) == 0 ? 0 : look_once(pid, process);
 }
 
 /* Who holds this thread after its SIGKILL; 0: nobody. That signal has ended every stop but the one at the exit.
