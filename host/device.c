@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <glob.h>
+#include <limits.h>
 #include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,6 +54,43 @@ int device_of_generic(const char *path, char node[DEVICE_NODE_BYTES])
 	snprintf(node, DEVICE_NODE_BYTES, "/dev%s", strrchr(blocks.gl_pathv[0], '/'));
 	globfree(&blocks);
 	return 0;
+}
+
+static int limit_clear(const char *file)
+{
+	char text[32];
+	int fd, is_done;
+
+	if (file_read(file, text, sizeof text) > 0 && strcmp(text, "0\n") == 0)
+		return 0;
+	fd = open(file, O_WRONLY | O_CLOEXEC);
+	is_done = fd >= 0 && write(fd, "0\n", 2) == 2;
+	if (fd >= 0)
+		close(fd);
+	return is_done ? 0 : -1;
+}
+
+int device_write_same_stop(const char *path, struct err *err)
+{
+	char link[64], pattern[PATH_MAX + 64], number[DEVICE_NUMBER_BYTES], *folder;
+	struct stat found;
+	glob_t limits;
+	int rc = 0;
+
+	if (stat(path, &found) != 0)
+		return err_set(err, RC_UNREACHABLE, NULL, "%s: %s", path, strerror(errno));
+	device_number_print(found.st_rdev, number);
+	snprintf(link, sizeof link, "/sys/dev/%s/%s/device",
+		 S_ISBLK(found.st_mode) ? "block" : "char", number);
+	folder = realpath(link, NULL);
+	snprintf(pattern, sizeof pattern, "%s/scsi_disk/*/max_write_same_blocks", folder ?: link);
+	free(folder);
+	files_find_await(pattern, &limits);
+	if (limits.gl_pathc > 0 && limit_clear(limits.gl_pathv[0]))
+		rc = err_set(err, RC_CONFIG, "write 0 to its max_write_same_blocks in sysfs",
+			     "%s: WRITE SAME cannot be turned off: %s", path, strerror(errno));
+	globfree(&limits);
+	return rc;
 }
 
 /* A file of the device's folder in sysfs, without its last newline. Returns whether it is there. */

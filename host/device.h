@@ -31,6 +31,10 @@ int device_node(const char *number, char node[DEVICE_NODE_BYTES]);
 /* The block device of the disk that a /dev/sgN stands for. 0, or -1: it is something else. */
 int device_of_generic(const char *path, char node[DEVICE_NODE_BYTES]);
 
+/* Have the kernel zero blocks of this SCSI disk, or /dev/sgN, by plain writes, for as long as the device exists.
+ * Returns 0, or RC_CONFIG or RC_UNREACHABLE. */
+int device_write_same_stop(const char *path, struct err *err);
+
 /* What sysfs says of it, in the form of disk_identity.h. A partition has the identity of its disk, and its own number.
  * Without one there is only the device number, which means nothing to another node. This call never waits. */
 void device_identity(const char *number, char id[DISK_ID_BYTES]);

@@ -59,6 +59,7 @@ struct disk_facts {
 	uint32_t sector_bytes; /* logical: 512 or 4096 */
 	uint64_t sectors;
 	uint32_t physical_bytes; /* what the device writes as one piece; at least sector_bytes */
+	int is_thin;		 /* it takes UNMAP: LBPME of READ CAPACITY (16) */
 	int is_read_only;
 	int is_direct;		/* no page cache in between; 0: a file system without O_DIRECT */
 	int has_scsi;		/* requests DISK_SCSI work */

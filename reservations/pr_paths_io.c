@@ -182,7 +182,17 @@ static void path_answered(struct disk *disk, const struct disk_answer *answer, v
 
 static int may_reserve(const struct disk *disk)
 {
-	return disk_facts(disk)->has_scsi && !pr_disk_is_unfit(disk_facts(disk));
+	return disk_facts(disk)->has_scsi && !pr_disk_flaw(disk_facts(disk));
+}
+
+/* S5: tgtd checks no reservation for WRITE SAME. So no kernel that may be ejected later must send it. */
+static int write_same_stop(struct path *path)
+{
+	const struct disk_facts *facts = disk_facts(path->disk);
+
+	return facts->is_tgtd && facts->kind == DISK_SG
+		       ? device_write_same_stop(path->url, &path->err)
+		       : 0;
 }
 
 static void path_opened(struct disk *disk, const struct err *err, void *context)
@@ -206,10 +216,12 @@ static void path_opened(struct disk *disk, const struct err *err, void *context)
 			"%s: was disk %s, and is %s now", disk_name(disk), facts->id,
 			disk_facts(disk)->id);
 		path_close(path);
-	} else if (may_reserve(disk)) {
+	} else if (!may_reserve(disk)) {
+		path_heard(path, 0);
+	} else if (write_same_stop(path) == 0) {
 		path_probe(path);
 	} else {
-		path_heard(path, 0);
+		path_close(path);
 	}
 }
 

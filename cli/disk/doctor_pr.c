@@ -66,9 +66,9 @@ void doctor_pr(struct doctor *doctor)
 			    "none: it takes no SCSI commands");
 		return;
 	}
-	if (pr_disk_is_unfit(disk_facts(disk->disk->disk))) {
+	if (pr_disk_flaw(disk_facts(disk->disk->disk))) {
 		report_find(&doctor->report, "reservations", REPORT_NOTE, NULL, NULL,
-			    "none that count: istgt keeps no ejected node out");
+			    "none that count: it %s", pr_disk_flaw(disk_facts(disk->disk->disk)));
 		return;
 	}
 	if (disk_facts(disk->disk->disk)->is_tgtd && !disk_facts(disk->disk->disk)->can_await)

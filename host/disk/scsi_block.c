@@ -105,6 +105,7 @@ int scsi_capacity_16_decode(const uint8_t *data, size_t bytes, struct disk_facts
 	facts->sector_bytes = be_get32(data + 8);
 	/* Logical blocks per physical block exponent */
 	facts->physical_bytes = facts->sector_bytes << (data[13] & 0xf);
+	facts->is_thin = bytes > 14 && (data[14] & 0x80);
 	return 0;
 }
 

@@ -231,7 +231,7 @@ static void loop_attach(const char *file, const char *node)
 
 /* ---- what the kernel's initiator would show in sysfs ---- */
 
-/* The folders above it are made. No text: it is a folder itself. */
+/* The folders above it are made. */
 static void entry_make(const char *name, const char *entry, const char *text)
 {
 	char path[512];
@@ -242,8 +242,7 @@ static void entry_make(const char *name, const char *entry, const char *text)
 		*slash = '\0';
 		mkdir(path, 0755);
 	}
-	if (text &&
-	    (!(file = fopen(path, "we")) || fprintf(file, "%s\n", text) < 0 || fclose(file)))
+	if (!(file = fopen(path, "we")) || fprintf(file, "%s\n", text) < 0 || fclose(file))
 		err(1, "%s", path);
 }
 
@@ -266,7 +265,8 @@ static void session_show(const char *name, const char *initiator, const char *te
 		   port ?: "3260");
 	iscsi_destroy_url(url);
 	snprintf(entry, sizeof entry, "target1:0:0/1:0:0:%d/", lun);
-	entry_make(name, entry, NULL);
+	snprintf(device, sizeof device, "%sscsi_disk/1/max_write_same_blocks", entry);
+	entry_make(name, device, "9");
 	if (stat(node, &status))
 		err(1, "%s", node);
 	snprintf(number, sizeof number, "%u:%u", major(status.st_rdev), minor(status.st_rdev));

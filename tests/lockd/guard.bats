@@ -336,6 +336,14 @@ teardown() { guard_teardown; }
 	[ ! -e b.key ]
 }
 
+@test "a thin unit of tgtd has no reservations that count" {
+	tgt data --op update --mode logicalunit --tid 1 --lun 2 --params thin_provisioning=1
+	run ! holdfast pr keys "$tgt_url/2"
+	[[ $output == *'can still discard data'* ]]
+	nodes a
+	eventually state_is a '[.guards[0].disks[].reserves] == [true, false]'
+}
+
 @test "nor has a disk of istgt any, whose ejection keeps nobody out" {
 	truncate -s 8M "$dir/istgt"
 	istgt_start "$dir/istgt"

@@ -58,3 +58,26 @@ def held_write(lab):
                   40, "lockd to tell of the write")
         lab.check(lock.path.read_bytes() == before, "no newer write has overtaken it")
     guest.run("holdfast lock run db -- true", within=60)
+
+
+@case("tgtd lets a stranger's WRITE SAME through, and no kernel with a lockd sends one", bound=300)
+def write_same(lab):
+    disk, data = lab.disk(), lab.lun()
+    lockd.init(lab, disk)
+    node = lockd.Node(lab, "a", 1, [disk, data], programs=["blkdiscard"])
+    guest = node.guest
+
+    def zeroes():
+        with open(data.path, "r+b") as medium:
+            medium.write(b"x" * 4096)
+        guest.run("/usr/bin/blkdiscard -f -z -l 1M /dev/sda", check=False)
+        return data.path.read_bytes()[0] == 0
+
+    url = f"iscsi://{data.portal}/{data.iqn}/1"
+    lab.check(lab.host(["holdfast", "pr", "reserve", "--register", "--key", "0x7", url]).status == 0,
+              "another initiator reserves it")
+    lab.check(zeroes(), "the kernel zeroes blocks of a disk that another has reserved")
+    node.start("--guard db=/dev/sda")
+    lab.until(lambda: node.ask("status")["guards"][0]["disks"][0]["paths_ok"], 60, "the path")
+    guest.run("echo 1 >/sys/block/sda/device/rescan")
+    lab.check(not zeroes(), "it cannot any more, not even after a rescan")
