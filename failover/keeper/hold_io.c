@@ -48,7 +48,9 @@ static struct {
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
 	int is_written; /* `lockd --free` has succeeded since the wish */
 	struct err why;
-	int events, timer; /* an epoll descriptor, and a timerfd in it */
+	struct err
+		disk_trouble; /* of the last take; it says more than that the next is under way */
+	int events, timer;    /* an epoll descriptor, and a timerfd in it */
 	struct rpc_client *link;
 	int is_put_off;	   /* lockd has answered "ask again", and `why` has its reason */
 	int is_freed;	   /* lockd has said on this link that nothing is left */
@@ -232,6 +234,7 @@ static void granted(const json_t *line)
 			   member_is(disk, "proof", "none") ? "has no reservations"
 							    : member_text(disk, "proof"));
 	}
+	hold.disk_trouble.rc = 0;
 	hold.is_unreserved = member_is_true(line, "unreserved");
 	if (hold.wish != WISH_DETACH) {
 		mark_set(MARK_HELD);
@@ -267,6 +270,8 @@ static void progress_take(const json_t *line)
 	else if (member_is(line, "progress", "waiting"))
 		err_set(&hold.why, RC_BUSY, "see holdfast lock list", "lock %s: is held by %s",
 			name, member_text(line, "holder"));
+	else if (member_is(line, "progress", "ejecting") && hold.disk_trouble.rc)
+		hold.why = hold.disk_trouble;
 	else if (member_is(line, "progress", "ejecting"))
 		err_set(&hold.why, RC_BUSY, NULL, "lock %s: its disks are being taken", name);
 	else if (!member_is(line, "progress", "lease"))
@@ -298,6 +303,8 @@ static void answer_take(const json_t *line)
 	const int was_detach = strcmp(hold.asked, "detach") == 0;
 
 	hold.is_put_off = is_passing;
+	hold.disk_trouble = hold.why;
+	hold.disk_trouble.rc = rc == RC_UNREACHABLE ? rc : 0;
 	if (was_detach && rc == 0) {
 		end_as(HOLD_NONE);
 	} else if (hold.wish == WISH_REVOKE && member_is(line, "state", "revoked")) {

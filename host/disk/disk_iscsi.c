@@ -332,7 +332,9 @@ static int former_process_await(struct iscsi_disk *disk, mono_t deadline, struct
 {
 	int rc, attempts = RESETS_MAX;
 
-	disk->reset_ms = RESET_FIRST_MS;
+	/* tgtd never frees the session of a reset that was overtaken. On a data disk nobody else sends one, so one will do. */
+	disk->reset_ms = disk->spec->options.commands_only ? disk->spec->options.open_timeout_ms
+							   : RESET_FIRST_MS;
 	rc = former_write_await(disk, deadline, err);
 	while (rc == RC_UNREACHABLE && !atomic_load(&disk->wake->is_interrupted) &&
 	       mono_left_ms(clock_now(), deadline) > RESET_FIRST_MS && attempts-- > 0)

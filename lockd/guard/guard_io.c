@@ -48,9 +48,11 @@ static void await_done(struct disk *disk, const struct err *err, void *context)
 	struct guard *guard = unit->guard;
 
 	unit->awaiting = NULL;
-	unit->failure = disk ? (struct err){ .rc = 0 } : *err;
-	if (disk && (!disk_facts(disk)->can_await ||
-		     strcmp(disk_facts(disk)->id, pr_io_facts(unit->io)->id) != 0)) /* S12 */
+	unit->failure.rc = 0;
+	if (!disk)
+		unit->failure = *err;
+	else if (!disk_facts(disk)->can_await ||
+		 strcmp(disk_facts(disk)->id, pr_io_facts(unit->io)->id) != 0) /* S12 */
 		err_set(&unit->failure, RC_STATE, "see holdfast disk doctor",
 			"%s: has changed while it was taken", disk_name(disk));
 	if (disk)
