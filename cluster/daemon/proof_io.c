@@ -15,7 +15,7 @@ static const char *const resource_words[RESOURCES] = { "data", "addresses", "pro
 static const struct {
 	const char *word, *because, *attempt;
 } means_words[TAKEOVER_MEANS] = {
-	[TAKEOVER_RESERVATION] = { "reservation", "the data disks refuse its writes",
+	[TAKEOVER_RESERVATION] = { "reservation", "the data disks of its locks refuse its writes",
 				   "taking the data disks from" },
 	[TAKEOVER_POWER] = { "power", "its power is off, and that was read back",
 			     "cutting the power of" },

@@ -31,6 +31,7 @@ struct exclusion {
 	unsigned open;
 	int is_answered;
 	const char *unreserved; /* a lock with a disk that has no reservations */
+	int has_kept;		/* it keeps the disks of a package that runs without its lock */
 	struct err err;
 };
 
@@ -65,6 +66,22 @@ static void question_pass_on(struct question *question, unsigned holder)
 		it->open++;
 }
 
+/* S1: no proof covers such a copy, and nothing takes it over without an operator's word. */
+static void kept_tell(const struct question *question)
+{
+	struct exclusion *it = question->exclusion;
+	const char *node = clusterd_name(it->daemon, it->ask.node);
+
+	it->has_kept = 1;
+	clusterd_event(
+		it->daemon, "fence", DAEMON_WARN,
+		json_pack("{s:s, s:s, s:s, s:s}", "node", node, "means", "reservation", "state",
+			  "kept", "lock", question->lock),
+		"%s keeps the data disks of %s, which runs detached or by hand; it may still write "
+		"them",
+		node, question->lock);
+}
+
 static void question_answered(void *context, const json_t *answer, const struct err *err)
 {
 	const json_int_t holder = member_number(answer, "holder_node");
@@ -73,6 +90,8 @@ static void question_answered(void *context, const json_t *answer, const struct 
 
 	it->open--;
 	it->daemon->has_changed = 1;
+	if (member_is_true(answer, "kept"))
+		kept_tell(question);
 	if (err)
 		it->err = *err;
 	else if (member_is(answer, "state", "unreserved"))
@@ -137,7 +156,9 @@ static void exclusion_answer(struct exclusion *it)
 		node_fence_unreserved(it->daemon, &it->ask, it->err.text);
 	} else {
 		node_fence_done(it->daemon, &it->ask, PROOF_PROVEN,
-				"they are reserved without it, read back and drained");
+				it->has_kept
+					? "done, except for what runs detached or by hand"
+					: "they are reserved without it, read back and drained");
 	}
 }
 

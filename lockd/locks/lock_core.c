@@ -369,7 +369,8 @@ static void sweep_take(struct lock_core *core, const struct lock_event *event, s
 
 	core->sweep_token = 0;
 	core->sweep_at = core->now;
-	if (event->rc || !lock_core_has_room(core) ||
+	/* S10: the next holder would eject a machine that has nothing left to write, and cost it a reboot. */
+	if (event->rc || !lock_core_has_room(core) || event->is_cleaning ||
 	    lock_slot_is_busy(core, core->sweep_slot, NULL)) {
 		core->sweep_slot = sweep_next(core);
 		core->sweep_at = mono_add_ms(core->now, core->config.poll_ms);

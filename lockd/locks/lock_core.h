@@ -197,6 +197,7 @@ struct lock_event {
 	const struct lock_peer *peers;	       /* in every event: of node i + 1 */
 	uint32_t watchdog_ms, grain_ms;	       /* in every event: what this node publishes now */
 	const struct lock_guard_facts *guards; /* in every event: of guard i + 1 */
+	int is_cleaning; /* with `told`: the guard of that lock has yet to see that this machine is clean */
 	/* In every event: the names of packages that run here without a term, up to a NULL; or NULL. */
 	const char *const *detached;
 	uint64_t wall_s;	     /* in every event; for humans */
@@ -271,6 +272,7 @@ enum lock_result {
 	LOCK_DONE_CONFIRM,   /* BREAK: cannot be proven; ask the operator; holder */
 	LOCK_DONE_UNKNOWN,   /* BREAK: disks do not answer; rc */
 	LOCK_DONE_EXCLUDED,  /* with lost_in: the victim can write no more */
+	LOCK_DONE_APART, /* with lost_in: a package runs without the lock, and keeps the disks; it may be the victim's */
 };
 
 struct lock_action {

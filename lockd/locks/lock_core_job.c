@@ -678,7 +678,7 @@ static void detached_judge(struct lock_core *core, struct lock_job *job, struct 
 	detached.kind = LOCK_DETACHED;
 	said = &detached;
 	if (job->lost_in) {
-		job_end(core, job, out, LOCK_DONE_EXCLUDED);
+		job_end(core, job, out, LOCK_DONE_APART);
 	} else if (job->is_package && (!is_lost || guard_of(core, job)->digest)) {
 		holder_judge(core, job, peers, term, said);
 		if (said->node == core->config.node)
@@ -721,7 +721,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 	if (job->unwanted)
 		lock_job_free(core, job);
 	else if (job->lost_in && guard_of(core, job)->is_by_hand)
-		job_end(core, job, out, LOCK_DONE_EXCLUDED);
+		job_end(core, job, out, LOCK_DONE_APART);
 	else if (term == 0)
 		free_judge(core, job, out, 0, NULL);
 	else if (strcmp(said->name, job->value.name) != 0)

@@ -156,6 +156,26 @@ int lock_guard_is_partial(const struct lock_guard *link)
 	return 0;
 }
 
+int lock_guard_is_cleaning(const struct lock_guard *link)
+{
+	const struct guard_core *core = link ? &link->guard->core : NULL;
+
+	return core && core->memory.is_dirty && core->stage == GUARD_RELEASING &&
+	       !mono_is_never(core->answer_by);
+}
+
+int lock_guard_has_key(const struct lock_guard *link, unsigned node)
+{
+	for (unsigned d = 0; d < link->guard->units_count; d++) {
+		const struct pr_facts *facts = pr_io_facts(link->guard->units[d].io);
+
+		for (unsigned i = 0; i < facts->keys_count; i++)
+			if (pr_key_node(facts->keys[i]) == node)
+				return 1;
+	}
+	return 0;
+}
+
 int lock_guard_protects(const struct lock_guard *link)
 {
 	if (!link || (!link->guard->core.memory.is_dirty && !link->guard->core.memory.is_ejected))

@@ -368,6 +368,8 @@ static void step_once(struct lockd_locks *locks, struct lock_event *event)
 	event->lease_until = lockd_lease_until(locks->lockd);
 	event->peers = locks->peers;
 	event->guards = locks->guard_facts;
+	event->is_cleaning = event->told &&
+			     lock_guard_is_cleaning(lock_guard_find(locks, event->told->name));
 	event->detached = locks->detached_names;
 	event->wall_s = (uint64_t)time(NULL);
 	event->watchdog_ms = locks->lockd->config.watchdog_ms;

@@ -166,6 +166,12 @@ void lock_guards_report(struct lockd_locks *locks);
 int lock_guards_ejected(const struct lockd_locks *locks);
 /* Is one of its disks known to have no reservations? */
 int lock_guard_is_partial(const struct lock_guard *link);
+
+/* Is a release under way that may yet find the machine clean? It ends in time. `link` may be NULL. */
+int lock_guard_is_cleaning(const struct lock_guard *link);
+
+/* Did the last probe of a disk show a key of that node? */
+int lock_guard_has_key(const struct lock_guard *link, unsigned node);
 /* Has this machine taken its disks, and is each known to have reservations? `link` may be NULL. */
 int lock_guard_protects(const struct lock_guard *link);
 /* A new incarnation has begun: reads of the former one get no answer. */

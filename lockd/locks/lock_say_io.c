@@ -402,8 +402,14 @@ static json_t *success(const struct lock_ask *ask, const struct lock_action *act
 			proof_put(ask, fields, LOCK_PROOF_RESERVATION);
 		return fields;
 	case LOCK_DONE_EXCLUDED:
-		return json_pack("{s:s, s:s}", "name", ask->name, "state",
-				 lock_guard_is_partial(ask->guard) ? "unreserved" : "excluded");
+	case LOCK_DONE_APART:
+		fields = json_pack("{s:s, s:s}", "name", ask->name, "state",
+				   lock_guard_is_partial(ask->guard) ? "unreserved" : "excluded");
+		if (action->result == LOCK_DONE_APART && ask->call &&
+		    lock_guard_has_key(ask->guard,
+				       (unsigned)member_number(ask->call->request, "node")))
+			json_object_set_new(fields, "kept", json_true());
+		return fields;
 	case LOCK_DONE_REFUSED:
 		return ask->call && strcmp(ask->call->op, "exclude") == 0
 			       ? json_pack("{s:s, s:s}", "name", ask->name, "state", "unreserved")

@@ -63,6 +63,35 @@ load disks
 	nothing_is_lost b
 }
 
+@test "S10: the next lockd releases its term only when it has seen the disk, and so needs no reboot" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 14s'
+	db_add
+	runs_on a
+	nodes kill a lockd
+	on a holdfast package stop db
+	on b setsid -f holdfast package start db --node b &>/dev/null 3>&-
+	on a pkill -STOP -x adapter
+	nodes start a lockd
+	# Its sweep is over by the time that another lock has come and gone.
+	eventually on a holdfast lock run other -- true
+	on a holdfast lock show --json db | jq -e '.state == "held"'
+	on a pkill -CONT -x adapter
+	runs_on b
+	eventually on a holdfast package move db a
+}
+
+@test "S1: no proof is claimed for the disks of a lost node's detached copy" {
+	cluster 3 --packages --shared db --watchdog none
+	db_add
+	runs_on a
+	must a package-detach
+	is_detached() { on b holdfast lock show db | grep -q detached; }
+	eventually is_detached
+	on a sh -c 'kill -STOP $(pidof holdfast-keeper packaged lockd clusterd) || true'
+	eventually grep -q 'a keeps the data disks of db' "$NODES/log"
+	run ! grep 'reserved without it' "$NODES/log"
+}
+
 @test "a file system in use is refused, its users end with it, and its loss is noticed" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	mkdir common
@@ -450,6 +479,7 @@ guards_change_behind_a() {
 	NODES_TGTD_PRELOAD=$HOLDFAST_BUILD/tests/held_write.so cluster 2 --packages --shared db --watchdog 60
 	db_add
 	runs_on a
+	[ "$(on a sh -c 'cat /run/shared/.device-*/scsi_disk/1/max_write_same_blocks')" = 0 ]
 	chmod +t "$NODES/db.shared"
 	eventually test -x "$NODES/db.shared"
 	nodes power off a

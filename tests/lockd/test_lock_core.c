@@ -250,7 +250,7 @@ static void only_its_package_follows_a_detach(void **state)
 	assert_int_equal(after_detach(package, 0)->stage, LOCK_STAGE_CLAIM);
 	assert_true(member.jobs[0].is_unsettled);
 	after_detach((struct lock_event){ .victim = 3, .lost_in = 2 }, 4);
-	assert_int_equal(out.actions[0].result, LOCK_DONE_EXCLUDED);
+	assert_int_equal(out.actions[0].result, LOCK_DONE_APART);
 	assert_false(lock_core_is_busy(&member));
 }
 
