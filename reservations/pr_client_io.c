@@ -46,17 +46,12 @@ static void answered(struct disk *disk, const struct disk_answer *done, void *co
 }
 
 /* S1: istgt answers a PREEMPT by giving the victim's registration another key. The victim writes on, and looks ejected.
- * Its admin can change its names, but not its list of standards: iSCSI, SPC-3, SBC-2, SAM-2.
- * tgtd checks no reservation for UNMAP, and a rescan would undo any order to the kernel not to send that. */
-const char *pr_disk_flaw(const struct disk_facts *facts)
+ * Its admin can change its names, but not its list of standards: iSCSI, SPC-3, SBC-2, SAM-2. */
+int pr_disk_is_unfit(const struct disk_facts *facts)
 {
 	static const uint16_t versions[8] = { 0x0960, 0x0300, 0x0320, 0x0040 };
 
-	if (memcmp(facts->versions, versions, sizeof versions) == 0)
-		return "is served by istgt, whose reservations keep no ejected node out";
-	if (facts->is_tgtd && facts->is_thin)
-		return "is a thin unit of tgtd, on which an ejected node can still discard data";
-	return NULL;
+	return memcmp(facts->versions, versions, sizeof versions) == 0;
 }
 
 static int path_open(const char *url, const struct pr_client_options *options,
@@ -76,9 +71,10 @@ static int path_open(const char *url, const struct pr_client_options *options,
 			     "name a SCSI disk (/dev/sdX, /dev/sgN) or an iscsi:// URL",
 			     "%s takes no SCSI commands, so it has no reservations",
 			     disk_name(c->disk));
-	} else if (rc == 0 && pr_disk_flaw(disk_facts(c->disk))) {
-		rc = err_set(err, RC_UNSUPPORTED, "use LIO, or tgtd without thin_provisioning",
-			     "%s %s", disk_name(c->disk), pr_disk_flaw(disk_facts(c->disk)));
+	} else if (rc == 0 && pr_disk_is_unfit(disk_facts(c->disk))) {
+		rc = err_set(err, RC_UNSUPPORTED, "use another target, such as LIO or tgt",
+			     "%s is served by istgt, whose reservations keep no ejected node out",
+			     disk_name(c->disk));
 	}
 	if (rc) {
 		pr_client_close(c);

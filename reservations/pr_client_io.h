@@ -70,8 +70,7 @@ int pr_client_out(struct pr_client *client, const struct pr_out *out,
 /* Log in anew with the same initiator port; waits for it. RC_UNSUPPORTED where there is no session. */
 int pr_client_login(struct pr_client *client, struct err *err);
 
-/* How this disk is known to let an ejected node write, as words that follow its name; NULL: in no way.
- * Such a disk counts as one without reservations. */
-const char *pr_disk_flaw(const struct disk_facts *facts);
+/* Is this target known to let an ejected node write? Such a disk counts as one without reservations. */
+int pr_disk_is_unfit(const struct disk_facts *facts);
 
 #endif

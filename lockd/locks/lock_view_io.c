@@ -39,6 +39,10 @@ static int is_resting(const struct lockd_locks *locks)
 		if (has_time && (stage == LOCK_STAGE_UNGUARD || stage == LOCK_STAGE_RELEASING))
 			return 1;
 	}
+	/* The release of what a former lockd has held has no ask. */
+	for (unsigned g = 0; has_time && g < locks->guards_count; g++)
+		if (lock_guard_is_cleaning(&locks->guards[g]))
+			return 1;
 	return 0;
 }
 

@@ -80,6 +80,24 @@ load disks
 	eventually on a holdfast package move db a
 }
 
+@test "S10: so does a halt of its node wait for that" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 14s'
+	db_add
+	runs_on a
+	nodes kill a lockd
+	on a holdfast package stop db
+	on a timeout 2 cmhaltnode -f || true
+	on b timeout 2 holdfast package start db --node b || true
+	on a pkill -STOP -x adapter
+	nodes start a lockd
+	sleep 2 # the stall
+	on a pkill -CONT -x adapter
+	runs_on b
+	eventually on a cmrunnode
+	eventually on a holdfast package move db a
+	run ! grep 'this node was ejected' "$NODES/log"
+}
+
 @test "S1: no proof is claimed for the disks of a lost node's detached copy" {
 	cluster 3 --packages --shared db --watchdog none
 	db_add
