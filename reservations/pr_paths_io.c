@@ -182,7 +182,7 @@ static void path_answered(struct disk *disk, const struct disk_answer *answer, v
 
 static int may_reserve(const struct disk *disk)
 {
-	return disk_facts(disk)->has_scsi && !pr_disk_flaw(disk_facts(disk));
+	return disk_facts(disk)->has_scsi && !pr_disk_is_unfit(disk_facts(disk));
 }
 
 /* S5: tgtd checks no reservation for WRITE SAME. So no kernel that may be ejected later must send it. */
@@ -209,6 +209,7 @@ static void path_opened(struct disk *disk, const struct err *err, void *context)
 			path->open_at = mono_add_ms(clock_now(), OPEN_HUNG_PAUSE_MS);
 		return;
 	}
+	facts->is_leaky |= disk_facts(disk)->is_tgtd && disk_facts(disk)->is_thin;
 	if (!facts->id[0])
 		memcpy(facts->id, disk_facts(disk)->id, sizeof facts->id);
 	if (strcmp(facts->id, disk_facts(disk)->id) != 0) { /* S12 */

@@ -66,11 +66,16 @@ void doctor_pr(struct doctor *doctor)
 			    "none: it takes no SCSI commands");
 		return;
 	}
-	if (pr_disk_flaw(disk_facts(disk->disk->disk))) {
+	if (pr_disk_is_unfit(disk_facts(disk->disk->disk))) {
 		report_find(&doctor->report, "reservations", REPORT_NOTE, NULL, NULL,
-			    "none that count: it %s", pr_disk_flaw(disk_facts(disk->disk->disk)));
+			    "none that count: istgt keeps no ejected node out");
 		return;
 	}
+	if (disk_facts(disk->disk->disk)->is_tgtd && disk_facts(disk->disk->disk)->is_thin)
+		report_find(&doctor->report, "discards", REPORT_NOTE, NULL,
+			    "turn thin_provisioning off",
+			    "tgtd lets an ejected node discard data, so a takeover needs another "
+			    "proof");
 	if (disk_facts(disk->disk->disk)->is_tgtd && !disk_facts(disk->disk->disk)->can_await)
 		report_find(&doctor->report, "late writes", REPORT_NOTE, NULL,
 			    "log in to tgtd from this machine, or let IO_DRAIN_TIME cover the "

@@ -52,7 +52,8 @@ static json_t *unit_json(const struct guard_unit *unit)
 		if (pr_key_cluster(facts->keys[i]) != guard_key_cluster(unit->guard))
 			problem = foreign_explain(facts->name, facts->keys[i], &foreign);
 	if (facts->reserves >= 0)
-		json_object_set_new(object, "reserves", json_boolean(facts->reserves));
+		json_object_set_new(object, "reserves",
+				    json_boolean(facts->reserves && !facts->is_leaky));
 	if (!problem)
 		problem = guard_multipathd_problem(unit->multipathd);
 	if (problem)

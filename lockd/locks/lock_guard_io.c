@@ -151,7 +151,8 @@ void lock_guards_join(struct lockd_locks *locks)
 int lock_guard_is_partial(const struct lock_guard *link)
 {
 	for (unsigned d = 0; d < link->guard->units_count; d++)
-		if (pr_io_facts(link->guard->units[d].io)->reserves == 0)
+		if (pr_io_facts(link->guard->units[d].io)->reserves == 0 ||
+		    pr_io_facts(link->guard->units[d].io)->is_leaky)
 			return 1;
 	return 0;
 }
@@ -164,11 +165,13 @@ int lock_guard_is_cleaning(const struct lock_guard *link)
 	       !mono_is_never(core->answer_by);
 }
 
-int lock_guard_has_key(const struct lock_guard *link, unsigned node)
+int lock_guard_may_have_key(const struct lock_guard *link, unsigned node)
 {
 	for (unsigned d = 0; d < link->guard->units_count; d++) {
 		const struct pr_facts *facts = pr_io_facts(link->guard->units[d].io);
 
+		if (!facts->paths_up) /* S1 */
+			return 1;
 		for (unsigned i = 0; i < facts->keys_count; i++)
 			if (pr_key_node(facts->keys[i]) == node)
 				return 1;
@@ -183,7 +186,7 @@ int lock_guard_protects(const struct lock_guard *link)
 	for (unsigned d = 0; d < link->guard->units_count; d++)
 		if (pr_io_facts(link->guard->units[d].io)->reserves != 1)
 			return 0;
-	return 1;
+	return !lock_guard_is_partial(link);
 }
 
 static const char *hash_text(uint32_t hash, char text[HASH_TEXT_BYTES])
@@ -301,7 +304,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 		link->keys[d] = (struct lock_keys){ facts->keys, facts->keys_count };
 		told_core.is_by_hand &= is_by_hand(guard, facts);
 		told_core.has_session |= facts->is_session;
-		all_reserve &= facts->reserves == 1;
+		all_reserve &= facts->reserves == 1 && !facts->is_leaky;
 		if (told_core.is_ready && (facts->paths_up == 0 ||
 					   (!link->job && pr_io_is_renamed(guard->units[d].io)))) {
 			told_core.is_ready = 0;

@@ -170,8 +170,8 @@ int lock_guard_is_partial(const struct lock_guard *link);
 /* Is a release under way that may yet find the machine clean? It ends in time. `link` may be NULL. */
 int lock_guard_is_cleaning(const struct lock_guard *link);
 
-/* Did the last probe of a disk show a key of that node? */
-int lock_guard_has_key(const struct lock_guard *link, unsigned node);
+/* Did the last probe of a disk show a key of that node, or fail? */
+int lock_guard_may_have_key(const struct lock_guard *link, unsigned node);
 /* Has this machine taken its disks, and is each known to have reservations? `link` may be NULL. */
 int lock_guard_protects(const struct lock_guard *link);
 /* A new incarnation has begun: reads of the former one get no answer. */

@@ -406,8 +406,8 @@ static json_t *success(const struct lock_ask *ask, const struct lock_action *act
 		fields = json_pack("{s:s, s:s}", "name", ask->name, "state",
 				   lock_guard_is_partial(ask->guard) ? "unreserved" : "excluded");
 		if (action->result == LOCK_DONE_APART && ask->call &&
-		    lock_guard_has_key(ask->guard,
-				       (unsigned)member_number(ask->call->request, "node")))
+		    lock_guard_may_have_key(ask->guard,
+					    (unsigned)member_number(ask->call->request, "node")))
 			json_object_set_new(fields, "kept", json_true());
 		return fields;
 	case LOCK_DONE_REFUSED:

@@ -336,12 +336,13 @@ teardown() { guard_teardown; }
 	[ ! -e b.key ]
 }
 
-@test "a thin unit of tgtd has no reservations that count" {
+@test "a thin unit of tgtd is guarded, but its reservation proves nothing" {
 	tgt data --op update --mode logicalunit --tid 1 --lun 2 --params thin_provisioning=1
-	run ! holdfast pr keys "$tgt_url/2"
-	[[ $output == *'can still discard data'* ]]
-	nodes a
+	nodes a b
 	eventually state_is a '[.guards[0].disks[].reserves] == [true, false]'
+	holds a
+	keys_are 2 "$(cat a.key)"
+	lock b list --json db | jq -e '.guarded | not'
 }
 
 @test "nor has a disk of istgt any, whose ejection keeps nobody out" {
