@@ -35,7 +35,8 @@ struct survey {
 	json_t *reports,
 		*fences;  /* by name of node: its clusterd's answers to "status" and "fences" */
 	json_t *packages; /* packaged's answer to "packages"; NULL without one */
-	const json_t *cluster; /* the report that knows best; NULL without any */
+	struct err packages_err; /* why there is none */
+	const json_t *cluster;	 /* the report that knows best; NULL without any */
 };
 
 void survey_begin(struct survey *survey, const struct cli *cli, struct output *out);
@@ -63,8 +64,9 @@ void survey_demote(struct survey *survey, const char *cause);
 const char *survey_level_word(enum survey_level level);
 
 /* The subjects, in the order in which they must be called. */
-void survey_cluster(struct survey *survey);  /* sets is_clustered, reports, fences and cluster */
-void survey_packages(struct survey *survey); /* sets packages */
+void survey_cluster(
+	struct survey *survey); /* sets is_clustered, reports, fences, cluster and packages */
+void survey_packages(struct survey *survey);
 void survey_links(struct survey *survey);
 void survey_lockd(struct survey *survey); /* sets lockd, is_guarded, can_eject and holders */
 void survey_watchdog(struct survey *survey);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/common/members.h"
+#include "cli/package/packages.h"
 #include "cli/status/survey.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "host/cluster_file.h"
@@ -270,6 +271,23 @@ static void member_look(struct survey *survey, const json_t *node, const json_t 
 			    "on NAMES: cmmodnode -r", "it is paused");
 }
 
+/* S1: what is detached, or runs by hand, ends only with its machine. */
+static void unproven_tell(const struct survey *survey, const json_t *node, char text[TEXT_BYTES])
+{
+	const json_t *proof = json_object_get(node, "proof"), *package;
+	const char *between = "; no proof for the detached ";
+	size_t i;
+
+	if (member_is(proof, "processes", "power") || member_is(proof, "processes", "operator"))
+		return;
+	json_array_foreach (json_object_get(survey->packages, "packages"), i, package) {
+		if (!package_has_copy(package, member_text(node, "name"), "detached"))
+			continue;
+		survey_clause(text, TEXT_BYTES, between, "%s", member_text(package, "name"));
+		between = ", ";
+	}
+}
+
 static void node_row(struct survey *survey, const json_t *node, const char *state)
 {
 	const char *name = member_text(node, "name");
@@ -294,8 +312,10 @@ static void node_row(struct survey *survey, const json_t *node, const char *stat
 	if (member_is_true(node, "cut_off"))
 		survey_clause(text, sizeof text, "; ", "alive on the lock disk, but cut off");
 	if ((strcmp(state, "down") == 0 || member_has(survey->cluster, "lost", name)) &&
-	    resources_text(node, 1, proven)[0])
+	    resources_text(node, 1, proven)[0]) {
 		survey_clause(text, sizeof text, "; ", "last proof: %s", proven);
+		unproven_tell(survey, node, text);
+	}
 	survey_part(survey, "node", name, state, "%s", text);
 }
 
@@ -397,6 +417,8 @@ void survey_cluster(struct survey *survey)
 		if (report_is_better(item, survey->cluster))
 			survey->cluster = item;
 	}
+	if (member_is_true(survey->cluster, "packages"))
+		survey->packages = packages_survey(survey->cluster, NULL, &survey->packages_err);
 	view_look(survey);
 	json_array_foreach (json_object_get(survey->cluster, "nodes"), i, item) {
 		node_look(survey, item);

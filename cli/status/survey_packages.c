@@ -269,19 +269,18 @@ static void daemons_look(struct survey *survey, json_t *heres)
 
 void survey_packages(struct survey *survey)
 {
-	struct err err = { 0 };
 	json_t *heres = NULL, *it;
 	size_t i;
 
 	if (!member_is_true(survey->cluster, "packages"))
 		return;
-	survey->packages = packages_survey(survey->cluster, NULL, &err);
 	packages_update(survey->cluster, survey->packages);
 	packages_scripts_add(survey->cluster, survey->packages);
 	json_array_foreach (survey->packages ? json_object_get(survey->packages, "absent")
 					     : json_object_get(survey->cluster, "members"),
 			    i, it) {
-		absence_tell(survey, json_string_value(it) ?: "", survey->packages ? "" : err.text);
+		absence_tell(survey, json_string_value(it) ?: "",
+			     survey->packages ? "" : survey->packages_err.text);
 	}
 	if (member_text(survey->packages, "held_up")[0])
 		survey_find(survey, SURVEY_DEGRADED, "no package starts or fails over",

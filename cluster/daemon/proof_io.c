@@ -19,8 +19,10 @@ static const struct {
 				   "taking the data disks from" },
 	[TAKEOVER_POWER] = { "power", "its power is off, and that was read back",
 			     "cutting the power of" },
-	[TAKEOVER_LIFETIME] = { "lifetime", "its addresses have expired", NULL },
-	[TAKEOVER_WATCHDOG] = { "watchdog", "it has stopped, or its watchdog has reset it", NULL },
+	[TAKEOVER_LIFETIME] = { "lifetime", "the addresses under its lease have expired", NULL },
+	[TAKEOVER_WATCHDOG] = { "watchdog",
+				"all under its lease has stopped, or its watchdog has reset it",
+				NULL },
 	[TAKEOVER_OPERATOR] = { "operator",
 				"an operator has had it switched off, or says that it is off",
 				NULL },
@@ -178,6 +180,16 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 
 /* ---- telling ---- */
 
+/* S1: a package that is detached, or runs by hand, rests on no lease and no lock. It ends only with its machine. */
+static const char *scope_words(const struct loss *loss, enum takeover_means means)
+{
+	if (loss->told != TAKEOVER_ALL)
+		return "these";
+	return means == TAKEOVER_POWER || means == TAKEOVER_OPERATOR
+		       ? "all that it had"
+		       : "all that it had under its lease";
+}
+
 static void proof_tell(struct clusterd *daemon, unsigned node)
 {
 	struct clusterd_proof proof = proof_of(daemon, node);
@@ -202,8 +214,7 @@ static void proof_tell(struct clusterd *daemon, unsigned node)
 						 means_words[means].word, "resources", resources,
 						 "complete", loss->told == TAKEOVER_ALL),
 				       "proven of %s: %s; %s may be taken over", name,
-				       means_words[means].because,
-				       loss->told == TAKEOVER_ALL ? "all that it had" : "these");
+				       means_words[means].because, scope_words(loss, means));
 		json_decref(resources);
 	}
 }

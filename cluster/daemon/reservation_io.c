@@ -73,13 +73,11 @@ static void kept_tell(const struct question *question)
 	const char *node = clusterd_name(it->daemon, it->ask.node);
 
 	it->has_kept = 1;
-	clusterd_event(
-		it->daemon, "fence", DAEMON_WARN,
-		json_pack("{s:s, s:s, s:s, s:s}", "node", node, "means", "reservation", "state",
-			  "kept", "lock", question->lock),
-		"%s keeps the data disks of %s, which runs detached or by hand; it may still write "
-		"them",
-		node, question->lock);
+	clusterd_event(it->daemon, "fence", DAEMON_WARN,
+		       json_pack("{s:s, s:s, s:s, s:s}", "node", node, "means", "reservation",
+				 "state", "kept", "lock", question->lock),
+		       "%s may still write the data disks of %s, which runs detached or by hand",
+		       node, question->lock);
 }
 
 static void question_answered(void *context, const json_t *answer, const struct err *err)

@@ -106,7 +106,8 @@ load disks
 	is_detached() { on b holdfast lock show db | grep -q detached; }
 	eventually is_detached
 	on a sh -c 'kill -STOP $(pidof holdfast-keeper packaged lockd clusterd) || true'
-	eventually grep -q 'a keeps the data disks of db' "$NODES/log"
+	eventually grep -q 'a may still write the data disks of db' "$NODES/log"
+	eventually status_says b '; no proof for the detached db'
 	run ! grep 'reserved without it' "$NODES/log"
 }
 
