@@ -19,6 +19,7 @@ enum {
 	NEXUS_PR = 32,	      /* holdfast pr, unless told another */
 	NEXUS_LUN_CHANGES,    /* fence_lun; registrations belong to it */
 	NEXUS_BY_HAND,	      /* lockd --by-hand */
+	NEXUS_LUN_AWAIT,      /* fence_lun, while it awaits the writes of an ejected node */
 	NEXUS_LUN_LOOKS = 64, /* fence_lun, when it changes nothing */
 	NEXUS_LUN_LOOKS_COUNT = 64,
 	NEXUS_DOCTOR = 128, /* holdfast disk doctor; one process has two, one after the other */
@@ -30,7 +31,7 @@ enum {
 	NEXUS_DISK_COUNT = 64,
 };
 
-_Static_assert((int)NEXUS_BY_HAND < (int)NEXUS_LUN_LOOKS &&
+_Static_assert((int)NEXUS_LUN_AWAIT < (int)NEXUS_LUN_LOOKS &&
 		       (int)NEXUS_LUN_LOOKS + (int)NEXUS_LUN_LOOKS_COUNT <= (int)NEXUS_DOCTOR &&
 		       (int)NEXUS_DOCTOR + (int)NEXUS_DOCTOR_COUNT <= (int)NEXUS_AWAIT &&
 		       (int)NEXUS_AWAIT + (int)NEXUS_AWAIT_COUNT <= (int)NEXUS_DISK &&

@@ -11,6 +11,7 @@
 
 #include "host/clock.h"
 #include "host/multipath.h"
+#include "reservations/pr_flaws_io.h"
 #include "reservations/pr_sense_wire.h"
 
 struct pr_client {
@@ -43,15 +44,6 @@ static void answered(struct disk *disk, const struct disk_answer *done, void *co
 	answer->bytes = done->bytes < sizeof answer->data ? done->bytes : sizeof answer->data;
 	if (answer->bytes)
 		memcpy(answer->data, done->data, answer->bytes);
-}
-
-/* S1: istgt answers a PREEMPT by giving the victim's registration another key. The victim writes on, and looks ejected.
- * Its admin can change its names, but not its list of standards: iSCSI, SPC-3, SBC-2, SAM-2. */
-int pr_disk_is_unfit(const struct disk_facts *facts)
-{
-	static const uint16_t versions[8] = { 0x0960, 0x0300, 0x0320, 0x0040 };
-
-	return memcmp(facts->versions, versions, sizeof versions) == 0;
 }
 
 static int path_open(const char *url, const struct pr_client_options *options,

@@ -70,7 +70,4 @@ int pr_client_out(struct pr_client *client, const struct pr_out *out,
 /* Log in anew with the same initiator port; waits for it. RC_UNSUPPORTED where there is no session. */
 int pr_client_login(struct pr_client *client, struct err *err);
 
-/* Is this target known to let an ejected node write? Such a disk counts as one without reservations. */
-int pr_disk_is_unfit(const struct disk_facts *facts);
-
 #endif

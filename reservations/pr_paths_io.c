@@ -15,8 +15,8 @@
 #include "host/device.h"
 #include "host/disk/iscsi_url.h"
 #include "reservations/pr_cdb_wire.h"
-#include "reservations/pr_client_io.h"
 #include "reservations/pr_core.h"
+#include "reservations/pr_flaws_io.h"
 #include "reservations/pr_sense_wire.h"
 
 enum {
@@ -185,16 +185,6 @@ static int may_reserve(const struct disk *disk)
 	return disk_facts(disk)->has_scsi && !pr_disk_is_unfit(disk_facts(disk));
 }
 
-/* S5: tgtd checks no reservation for WRITE SAME. So no kernel that may be ejected later must send it. */
-static int write_same_stop(struct path *path)
-{
-	const struct disk_facts *facts = disk_facts(path->disk);
-
-	return facts->is_tgtd && facts->kind == DISK_SG
-		       ? device_write_same_stop(path->url, &path->err)
-		       : 0;
-}
-
 static void path_opened(struct disk *disk, const struct err *err, void *context)
 {
 	struct path *path = context;
@@ -209,7 +199,7 @@ static void path_opened(struct disk *disk, const struct err *err, void *context)
 			path->open_at = mono_add_ms(clock_now(), OPEN_HUNG_PAUSE_MS);
 		return;
 	}
-	facts->is_leaky |= disk_facts(disk)->is_tgtd && disk_facts(disk)->is_thin;
+	facts->is_leaky |= pr_disk_is_leaky(disk_facts(disk));
 	if (!facts->id[0])
 		memcpy(facts->id, disk_facts(disk)->id, sizeof facts->id);
 	if (strcmp(facts->id, disk_facts(disk)->id) != 0) { /* S12 */
@@ -219,7 +209,7 @@ static void path_opened(struct disk *disk, const struct err *err, void *context)
 		path_close(path);
 	} else if (!may_reserve(disk)) {
 		path_heard(path, 0);
-	} else if (write_same_stop(path) == 0) {
+	} else if (pr_disk_prepare(path->url, disk_facts(disk), &path->err) == 0) {
 		path_probe(path);
 	} else {
 		path_close(path);

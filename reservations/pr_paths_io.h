@@ -39,7 +39,7 @@ struct pr_facts {
 	char id[DISK_ID_BYTES];		/* disk_facts.id; empty: no path was open yet */
 	int is_session;			/* an iSCSI session of our own, which carries no data */
 	int reserves;			/* 1, 0, or -1 until the first answer; then it stays */
-	int is_leaky; /* a thin unit of tgtd: an ejected node can still UNMAP, so the ejection proves nothing */
+	int is_leaky;			/* pr_disk_is_leaky() */
 	int stays_renamed; /* pr_paths_is_renamed() held when the paths were last chosen */
 	unsigned paths, paths_up;
 	const char *

@@ -12,7 +12,7 @@
 #include "host/multipath.h"
 #include "host/nexus.h"
 #include "reservations/pr_ability_io.h"
-#include "reservations/pr_client_io.h"
+#include "reservations/pr_flaws_io.h"
 
 /* One number more than the session that read the mode pages, which may not be gone yet. */
 static uint8_t nexus_of_ability(void)
@@ -71,7 +71,7 @@ void doctor_pr(struct doctor *doctor)
 			    "none that count: istgt keeps no ejected node out");
 		return;
 	}
-	if (disk_facts(disk->disk->disk)->is_tgtd && disk_facts(disk->disk->disk)->is_thin)
+	if (pr_disk_is_leaky(disk_facts(disk->disk->disk)))
 		report_find(&doctor->report, "discards", REPORT_NOTE, NULL,
 			    "turn thin_provisioning off",
 			    "tgtd lets an ejected node discard data, so a takeover needs another "

@@ -41,7 +41,8 @@ void health_guard_disk_text(const json_t *disk, char *text, size_t size)
 
 	snprintf(text, size, "%lld of %lld paths, %s", member_number(disk, "paths_ok"),
 		 member_number(disk, "paths"),
-		 !reserves		  ? "not examined yet"
-		 : json_is_true(reserves) ? "reserves"
-					  : "cannot reserve");
+		 !reserves			 ? "not examined yet"
+		 : json_is_true(reserves)	 ? "reserves"
+		 : member_is_true(disk, "leaky") ? "reserves, but not against discards"
+						 : "cannot reserve");
 }

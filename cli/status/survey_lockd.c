@@ -175,7 +175,12 @@ static int guard_disk_look(struct survey *survey, const json_t *guard, const jso
 		    "%s: %s", url, text);
 	if (member_is(guard, "state", "ejected"))
 		return json_is_true(reserves);
-	if (json_is_false(reserves))
+	if (member_is_true(disk, "leaky"))
+		survey_find(survey, SURVEY_DEGRADED, "a takeover needs another proof",
+			    "stop its users, turn thin_provisioning off in tgtd, and restart each "
+			    "lockd",
+			    "%s lets an ejected node discard data", url);
+	else if (json_is_false(reserves))
 		survey_find(survey, SURVEY_DEGRADED,
 			    "the disk keeps no writer out; a takeover needs another proof", next,
 			    "%s cannot reserve", url);

@@ -199,27 +199,43 @@ static void lun_close(struct fence_ctx *ctx)
 	lun->has_state = 0;
 }
 
+/* S5. Half of the time is left for the read-back. */
+static void commands_await(struct fence_ctx *ctx)
+{
+	struct lun *lun = fence_data(ctx);
+	const struct lun_unit *late;
+
+	lun_units_run(ctx, lun_unit_await, lun->unawaited, lun_step_left_ms(ctx) / 2);
+	lun->unawaited = lun_units_with(lun, lun->unawaited, LUN_FAILED);
+	late = lun_unit_first(lun, lun->unawaited);
+	if (late)
+		fence_warn(ctx, "%s%s%s", late->err.text, late->err.next[0] ? "; " : "",
+			   late->err.next);
+}
+
 static int lun_power_get(struct fence_ctx *ctx, const char *plug, enum power_state *state)
 {
 	struct lun *lun = fence_data(ctx);
 	const struct lun_node *node = plug_node(ctx, plug);
 	enum power_state states[LUN_PATHS_MAX];
 	uint64_t unread;
-	mono_t drained_at;
+	int is_drained;
 
 	if (!node)
 		return RC_NO_SUCH_PLUG;
+	is_drained = mono_reached(clock_now(), lun->drained_at[node - lun->conf.nodes]);
+	if (is_drained)
+		commands_await(ctx);
 	unread = lun_units_read(ctx);
-	drained_at = lun->drained_at[node - lun->conf.nodes];
 	for (size_t i = 0; i < lun->units_count; i++) {
 		states[i] = lun_unit_state(&lun->units[i], lun_node_key(lun, &lun->units[i], node));
-		if (states[i] == POWER_OFF && !mono_reached(clock_now(), drained_at))
+		if (states[i] == POWER_OFF && (!is_drained || lun->unawaited >> i & 1))
 			states[i] = POWER_PENDING;
 		lun_unit_show(ctx, &lun->units[i], node, states[i]);
 	}
 	*state = lun->was_on ? POWER_ON : power_combine(states, lun->units_count);
 	if (!unread)
-		return 0;
+		return *state == POWER_OFF && !lun->changes ? lun_leak_check(ctx) : 0;
 	*state = POWER_UNKNOWN;
 	/* What can be reached is cut off all the same; only then is it told what could not. */
 	return lun->changes && !lun->was_set ? 0 : lun_unread_fail(ctx, unread);
@@ -263,6 +279,10 @@ static int lun_power_set(struct fence_ctx *ctx, const char *plug, enum power_sta
 		rc = state == POWER_ON ? lun_lockd_may_take(ctx) : lun_lockd_off(ctx, node);
 	else
 		rc = state == POWER_ON ? lun_node_on(ctx) : lun_node_off(ctx, node);
+	if (rc == 0 && state == POWER_OFF) {
+		lun->unawaited = lun_units_all(lun);
+		rc = lun_leak_check(ctx);
+	}
 	lun->was_on = lun->lockd && state == POWER_ON && rc == 0;
 	lun->was_set |= rc == 0;
 	return rc;
@@ -283,7 +303,8 @@ static int lun_privilege(struct fence_ctx *ctx, const char *plug)
 	unread = lun_units_read(ctx);
 	if (unread)
 		return lun_unread_fail(ctx, unread);
-	return lun->lockd ? lun_lockd_may_take(ctx) : lun_node_may_eject(ctx);
+	rc = lun->lockd ? lun_lockd_may_take(ctx) : lun_node_may_eject(ctx);
+	return rc ?: lun_leak_check(ctx);
 }
 
 static const struct fence_agent agent = {
@@ -314,6 +335,12 @@ static const struct fence_agent agent = {
 		"failed, makes the off fail; the others are cut off all the same. Where the target "
 		"has PREEMPT AND ABORT and it counts (trust_abort), the commands of the node that "
 		"are on their way are aborted; else off waits for them (drain) and says so.\n\n"
+		"On tgtd off then resets the logical unit, which tgtd answers when all earlier "
+		"commands have ended; behind a hypervisor there is only the drain. on has the "
+		"kernel "
+		"send no WRITE SAME, for which tgtd checks no reservation. Nor does it check "
+		"discards, "
+		"so on a thin unit off ejects the node, and fails.\n\n"
 		"A node that is itself not registered ejects nobody: it was ejected, and the other "
 		"side has won. A node that was ejected does not come back in the same boot: on is "
 		"refused, until the machine has been restarted or somebody gives the ejected key "

@@ -421,7 +421,9 @@ int lun_node_on(struct fence_ctx *ctx)
 	int is_admitted, rc;
 
 	keys_load(lun);
-	rc = on_admit(ctx, units_lost(lun, 0), &is_admitted);
+	rc = lun_paths_prepare(ctx);
+	if (rc == 0)
+		rc = on_admit(ctx, units_lost(lun, 0), &is_admitted);
 	if (rc)
 		return rc;
 	for (size_t i = 0; i < lun->units_count; i++)

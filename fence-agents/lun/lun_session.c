@@ -14,6 +14,7 @@
 #include "host/clock.h"
 #include "host/disk/iscsi_url.h"
 #include "host/nexus.h"
+#include "reservations/pr_flaws_io.h"
 
 enum {
 	/* Sessions of ours (disk_options.nexus). Registrations belong to the one that changes them;
@@ -191,8 +192,10 @@ static int path_sort(struct fence_ctx *ctx, struct lun_path *path)
 		return fence_fail(ctx, RC_CONFIG, NULL, "devices= has more than %d paths to %s",
 				  PR_PATHS_MAX, unit->name);
 	unit->paths[unit->paths_count++] = path;
-	if (facts)
+	if (facts) {
 		memcpy(unit->id, facts->id, sizeof unit->id);
+		unit->is_leaky |= pr_disk_is_leaky(facts);
+	}
 	return 0;
 }
 
@@ -266,6 +269,63 @@ void lun_session_close(struct fence_ctx *ctx)
 
 	paths_run(lun, path_close);
 	lun->units_count = 0;
+}
+
+/* ---- flaws of targets ---- */
+
+int lun_paths_prepare(struct fence_ctx *ctx)
+{
+	struct lun *lun = fence_data(ctx);
+	struct err err;
+
+	for (const struct lun_path *path = lun->paths; path < lun->paths + lun->conf.urls_count;
+	     path++)
+		if (path->client && pr_disk_prepare(path->url, pr_client_facts(path->client), &err))
+			return fence_fail(ctx, err.rc, err.next, "%s", err.text);
+	return 0;
+}
+
+static int path_await(struct lun_unit *unit, const struct lun_path *path)
+{
+	struct pr_client_options options = {
+		.disk = pr_await_options(NEXUS_LUN_AWAIT,
+					 mono_left_ms(clock_now(), unit->until) + 1),
+	};
+	struct pr_client *client = NULL;
+	int rc;
+
+	options.disk.initiator = path->options->disk.initiator;
+	rc = pr_client_open(path->url, &options, &client, &unit->err);
+	if (rc == 0)
+		rc = pr_await_check(path->name, pr_client_facts(client), unit->id, &unit->err);
+	pr_client_close(client);
+	return rc;
+}
+
+void lun_unit_await(struct lun_unit *unit)
+{
+	const struct lun_path *best = NULL;
+
+	for (size_t i = 0; i < unit->paths_count; i++) {
+		const struct lun_path *path = unit->paths[i];
+
+		if (path->client && pr_client_facts(path->client)->can_await && (!best || best->rc))
+			best = path;
+	}
+	unit->outcome = best && path_await(unit, best) ? LUN_FAILED : LUN_OK;
+}
+
+int lun_leak_check(struct fence_ctx *ctx)
+{
+	const struct lun *lun = fence_data(ctx);
+
+	for (size_t i = 0; i < lun->units_count; i++)
+		if (lun->units[i].is_leaky)
+			return fence_fail(ctx, RC_UNSUPPORTED,
+					  "turn thin_provisioning off in tgtd, or fence by power",
+					  "%s: an ejected node can still discard its data",
+					  lun->units[i].name);
+	return 0;
 }
 
 /* ---- reading ---- */

@@ -25,6 +25,7 @@ struct lun {
 	int was_on;	      /* and `on` has found that this node may take their locks */
 	int changes;	      /* the action is on, off or reboot */
 	int was_set; /* a command was carried out: from now on "cannot be read" is a failure */
+	uint64_t unawaited; /* the units that may still have a command of an ejected node */
 	struct pr_client_options path_options;
 	struct lun_path paths[LUN_PATHS_MAX];
 	struct lun_unit units[LUN_PATHS_MAX];
@@ -44,6 +45,15 @@ int64_t lun_step_left_ms(struct fence_ctx *ctx);
 
 /* Run the call on all units of the set in parallel, and wait. A unit without an open path fails. */
 void lun_units_run(struct fence_ctx *ctx, lun_call *call, uint64_t set, int64_t left_ms);
+
+/* The flaws of reservations/pr_flaws_io.h. Prepare each open path for a key of this node. */
+int lun_paths_prepare(struct fence_ctx *ctx);
+
+/* A lun_call, after the ejection and the drain. LUN_OK: the target has no earlier command left, or cannot tell. */
+void lun_unit_await(struct lun_unit *unit);
+
+/* Fails if an ejection from some unit is no proof. */
+int lun_leak_check(struct fence_ctx *ctx);
 
 /* Read all units. Returns the set of those that could not be read. */
 uint64_t lun_units_read(struct fence_ctx *ctx);

@@ -62,6 +62,7 @@ struct lun_unit {
 	size_t paths_count;
 	const char *name;	/* of its first path */
 	char id[DISK_ID_BYTES]; /* empty: no path of it is open */
+	int is_leaky;		/* pr_disk_is_leaky() */
 	int64_t io_timeout_ms;
 	mono_t until; /* of the call */
 

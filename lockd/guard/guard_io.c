@@ -11,6 +11,7 @@
 #include "base/crc32c.h"
 #include "host/clock.h"
 #include "host/nexus.h"
+#include "reservations/pr_flaws_io.h"
 
 _Static_assert((int)LOCKD_GUARDS_MAX <= (int)GUARD_DISKS_MAX, "one lock may have all disks");
 
@@ -49,31 +50,25 @@ static void await_done(struct disk *disk, const struct err *err, void *context)
 
 	unit->awaiting = NULL;
 	unit->failure.rc = 0;
-	if (!disk)
-		unit->failure = *err;
-	else if (!disk_facts(disk)->can_await ||
-		 strcmp(disk_facts(disk)->id, pr_io_facts(unit->io)->id) != 0) /* S12 */
-		err_set(&unit->failure, RC_STATE, "see holdfast disk doctor",
-			"%s: has changed while it was taken", disk_name(disk));
-	if (disk)
+	if (disk) {
+		pr_await_check(disk_name(disk), disk_facts(disk), pr_io_facts(unit->io)->id,
+			       &unit->failure);
 		disk_close(disk);
+	} else {
+		unit->failure = *err;
+	}
 	guard_step(guard, &(struct guard_event){ .kind = GUARD_EVENT_DONE,
 						 .disk = (unsigned)(unit - guard->units),
 						 .is_awaited = unit->failure.rc == 0 });
 }
 
-/* A further opening does it, so that the paths and their registrations stay as they are. guard_step() ends a job that
- * could not begin. */
+/* guard_step() ends a job that could not begin. */
 static void await_begin(struct guard_unit *unit)
 {
 	struct lockd *lockd = unit->guard->lockd;
 	const char *url = pr_io_facts(unit->io)->awaits_by;
-	const struct disk_options options = {
-		.open_timeout_ms = AWAIT_MS,
-		.nexus = NEXUS_AWAIT + lockd->options.nexus % NEXUS_AWAIT_COUNT,
-		.follows_former = 1,
-		.commands_only = 1,
-	};
+	const struct disk_options options = pr_await_options(
+		NEXUS_AWAIT + lockd->options.nexus % NEXUS_AWAIT_COUNT, AWAIT_MS);
 
 	if (url)
 		(void)disk_open_start(&lockd->loop, url, &options, await_done, NULL, unit,

@@ -54,6 +54,8 @@ static json_t *unit_json(const struct guard_unit *unit)
 	if (facts->reserves >= 0)
 		json_object_set_new(object, "reserves",
 				    json_boolean(facts->reserves && !facts->is_leaky));
+	if (facts->is_leaky)
+		json_object_set_new(object, "leaky", json_true());
 	if (!problem)
 		problem = guard_multipathd_problem(unit->multipathd);
 	if (problem)

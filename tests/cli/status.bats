@@ -122,6 +122,7 @@ canned() {
 		.guards[0].disks[0].paths_ok = 1;DEGRADED;1 of 2 paths;multipath
 		.guards[0].disks[0].paths_ok = 0;UNPROTECTED;no path;pr keys /data
 		.guards[0].disks[0].reserves = false;DEGRADED;cannot reserve;pr capabilities /data
+		.guards[0].disks[0] += {reserves: false, leaky: true};DEGRADED;discard data;thin_provisioning
 		.guards[0].disks[0].problem = "a foreign key";DEGRADED;a foreign key;pr keys /data
 		del(.guards[0].disks[0].reserves);DEGRADED;not examined;protected by watchdog
 		.locks[0].fate = "pending";DEGRADED;b (2) is silent;lock show db

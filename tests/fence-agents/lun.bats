@@ -117,7 +117,7 @@ both_on() {
 	holds '.state == "off" and .proof == "proven" and .off_proven and .plugs[0].before == "on"'
 	holds '[.parts[].state] == ["off", "off"]'
 	nexus_ask write
-	[[ $answer == *-preempted\ reservation-conflict ]]
+	[[ $answer == *-preempted\ reset\ reservation-conflict ]]
 	nexus_ask read
 	[ "$answer" = good ]
 	lun 2 alpha status plug=beta
@@ -133,6 +133,34 @@ both_on() {
 	holds '.elapsed_ms >= 1000'
 	lun 1 alpha off plug=beta drain=3
 	holds '.cause == "config"'
+}
+
+@test "S5: off is not proven while tgtd still has a write of the ejected node" {
+	LD_PRELOAD=$HOLDFAST_BUILD/tests/held_write.so target_start 2 4M
+	target=iscsi://127.0.0.1:$(tgt_read 2.port)/$TARGET
+	devices=$target/1
+	both_on
+	nexus_start iqn.2026-11.test.holdfast:beta-data
+	nexus_ask register 0 "$(own_key beta)"
+	chmod +t "$BATS_FILE_TMPDIR/lun2-1"
+	echo write >&"${NEXUS[1]}"
+	eventually test -x "$BATS_FILE_TMPDIR/lun2-1"
+	lun 1 alpha off plug=beta
+	[[ $stderr == *"tgtd has not ended an earlier command"* ]]
+	chmod -x "$BATS_FILE_TMPDIR/lun2-1"
+	lun 0 alpha off plug=beta
+}
+
+@test "S1: on a thin unit of tgtd off ejects, and proves nothing" {
+	target_start 3 4M
+	tgt 3 --op update --mode logicalunit --tid 1 --lun 1 --params thin_provisioning=1
+	target=iscsi://127.0.0.1:$(tgt_read 3.port)/$TARGET
+	devices=$target/1
+	both_on
+	lun 1 alpha off plug=beta
+	holds '.off_proven == false and (.message | test("can still discard"))'
+	[ "$(keys)" = "$(own_key alpha)" ]
+	lun 1 alpha status plug=beta
 }
 
 @test "off of a node that is off already is off" {

@@ -339,7 +339,7 @@ teardown() { guard_teardown; }
 @test "a thin unit of tgtd is guarded, but its reservation proves nothing" {
 	tgt data --op update --mode logicalunit --tid 1 --lun 2 --params thin_provisioning=1
 	nodes a b
-	eventually state_is a '[.guards[0].disks[].reserves] == [true, false]'
+	eventually state_is a '[.guards[0].disks[] | .reserves, .leaky] == [true, null, false, true]'
 	holds a
 	keys_are 2 "$(cat a.key)"
 	lock b list --json db | jq -e '.guarded | not'
