@@ -70,20 +70,30 @@ static int limit_clear(const char *file)
 	return is_done ? 0 : -1;
 }
 
+char *device_scsi_folder(const struct stat *node)
+{
+	char link[64], number[DEVICE_NUMBER_BYTES], *folder;
+
+	device_number_print(node->st_rdev, number);
+	snprintf(link, sizeof link, "/sys/dev/%s/%s/device",
+		 S_ISBLK(node->st_mode) ? "block" : "char", number);
+	folder = realpath(link, NULL) ?: strdup(link);
+	if (!folder)
+		abort();
+	return folder;
+}
+
 int device_write_same_stop(const char *path, struct err *err)
 {
-	char link[64], pattern[PATH_MAX + 64], number[DEVICE_NUMBER_BYTES], *folder;
+	char pattern[PATH_MAX + 64], *folder;
 	struct stat found;
 	glob_t limits;
 	int rc = 0;
 
 	if (stat(path, &found) != 0)
 		return err_set(err, RC_UNREACHABLE, NULL, "%s: %s", path, strerror(errno));
-	device_number_print(found.st_rdev, number);
-	snprintf(link, sizeof link, "/sys/dev/%s/%s/device",
-		 S_ISBLK(found.st_mode) ? "block" : "char", number);
-	folder = realpath(link, NULL);
-	snprintf(pattern, sizeof pattern, "%s/scsi_disk/*/max_write_same_blocks", folder ?: link);
+	folder = device_scsi_folder(&found);
+	snprintf(pattern, sizeof pattern, "%s/scsi_disk/*/max_write_same_blocks", folder);
 	free(folder);
 	files_find_await(pattern, &limits);
 	if (limits.gl_pathc > 0 && limit_clear(limits.gl_pathv[0]))

@@ -12,6 +12,7 @@
 #define HOLDFAST_DEVICE_H
 
 #include <stdint.h>
+#include <sys/stat.h>
 #include <sys/types.h>
 
 #include "base/err.h"
@@ -30,6 +31,9 @@ int device_node(const char *number, char node[DEVICE_NODE_BYTES]);
 
 /* The block device of the disk that a /dev/sgN stands for. 0, or -1: it is something else. */
 int device_of_generic(const char *path, char node[DEVICE_NODE_BYTES]);
+
+/* The folder in sysfs of a SCSI disk or /dev/sgN, if possible without links. The caller frees it. */
+char *device_scsi_folder(const struct stat *node);
 
 /* Have the kernel zero blocks of this SCSI disk, or /dev/sgN, by plain writes, for as long as the device exists.
  * Returns 0, or RC_CONFIG or RC_UNREACHABLE. */

@@ -70,7 +70,7 @@ struct disk_facts {
 	char vendor[9], product[17], revision[5]; /* INQUIRY; empty where has_scsi is 0 */
 	uint16_t versions[8]; /* its version descriptors (SPC-4, 6.6.2); 0: none */
 	int is_tgtd; /* it carries out a write that it has begun, also if the session or the registration ends */
-	int can_await; /* and we can wait for that: by iscsi://, or beside the kernel's initiator */
+	int can_await; /* and we can wait for that: by iscsi://, or for a whole disk of the kernel's initiator */
 };
 
 struct disk_options {

@@ -48,6 +48,22 @@ static void ability_tell(struct doctor *doctor, const struct pr_ability *ability
 		    forgets ? "APTPL (a power loss of the target forgets all)" : "", state);
 }
 
+static void late_writes_tell(struct doctor *doctor, const struct disk_facts *facts)
+{
+	if (!facts->is_tgtd || facts->can_await)
+		return;
+	if (facts->has_scsi)
+		report_find(&doctor->report, "late writes", REPORT_NOTE, NULL,
+			    "log in to tgtd from this machine, or let IO_DRAIN_TIME cover the "
+			    "slowest write",
+			    "tgtd cannot abort them, and a hypervisor lets nobody await them");
+	else
+		report_find(
+			&doctor->report, "late writes", REPORT_NOTE, NULL,
+			"as a lock disk, name a whole unit by iscsi://",
+			"the kernel repeats a write unseen, while tgtd may still have the first");
+}
+
 void doctor_pr(struct doctor *doctor)
 {
 	struct doctor_disk *disk = doctor->at_hand;
@@ -55,6 +71,7 @@ void doctor_pr(struct doctor *doctor)
 	struct multipath map;
 	struct err err;
 
+	late_writes_tell(doctor, disk_facts(disk->disk->disk));
 	if (multipath_read(disk->url, &map)) {
 		report_find(&doctor->report, "reservations", REPORT_NOTE, NULL,
 			    "examine one of its paths; see multipath -ll",
@@ -76,11 +93,6 @@ void doctor_pr(struct doctor *doctor)
 			    "turn thin_provisioning off",
 			    "tgtd lets an ejected node discard data, so a takeover needs another "
 			    "proof");
-	if (disk_facts(disk->disk->disk)->is_tgtd && !disk_facts(disk->disk->disk)->can_await)
-		report_find(&doctor->report, "late writes", REPORT_NOTE, NULL,
-			    "log in to tgtd from this machine, or let IO_DRAIN_TIME cover the "
-			    "slowest write",
-			    "tgtd cannot abort them, and a hypervisor lets nobody await them");
 	report_progress(&doctor->report, "%s: reservations", doctor_name(disk));
 	if (pr_ability_probe(disk->url, nexus_of_ability(), doctor_request_ms(doctor), &ability,
 			     &err) == 0)

@@ -28,6 +28,7 @@
 #include "host/disk/disk_sg.h"
 #include "host/disk/iscsi_kernel.h"
 #include "host/disk_identity.h"
+#include "host/file.h"
 #include "host/trust.h"
 
 struct disk_file {
@@ -128,8 +129,8 @@ static int check_length(const struct disk_file *file, const struct disk_job *job
 				(long long)status.st_size);
 }
 
-static void file_read(const struct disk_file *file, const struct disk_job *job,
-		      struct disk_result *result)
+static void plain_read(const struct disk_file *file, const struct disk_job *job,
+		       struct disk_result *result)
 {
 	off_t begin = (off_t)(job->sector * file->sector_bytes);
 	uint32_t done = 0;
@@ -154,8 +155,8 @@ static void file_read(const struct disk_file *file, const struct disk_job *job,
 	result->bytes = done;
 }
 
-static void file_write(const struct disk_file *file, const struct disk_job *job,
-		       struct disk_result *result)
+static void plain_write(const struct disk_file *file, const struct disk_job *job,
+			struct disk_result *result)
 {
 	off_t begin = (off_t)(job->sector * file->sector_bytes);
 	uint32_t done = 0;
@@ -205,10 +206,10 @@ static void file_exec(void *backend, const struct disk_job *job, struct disk_res
 	result->submitted_at = clock_now();
 	switch (job->op) {
 	case DISK_READ:
-		file_read(file, job, result);
+		plain_read(file, job, result);
 		break;
 	case DISK_WRITE:
-		file_write(file, job, result);
+		plain_write(file, job, result);
 		break;
 	case DISK_FLUSH:
 		if (fdatasync(file->fd) != 0)
@@ -316,6 +317,21 @@ static int facts_of_file(struct disk_file *file, const struct disk_spec *spec,
 	return 0;
 }
 
+/* The kernel keeps the INQUIRY data of each SCSI disk. */
+static void target_note(const char *number, void *context)
+{
+	struct disk_facts *facts = context, below = { 0 };
+	char path[64], data[128];
+	struct err ignored;
+	ssize_t bytes;
+
+	snprintf(path, sizeof path, "/sys/dev/block/%s/device/inquiry", number);
+	bytes = file_read(path, data, sizeof data);
+	if (bytes > 0 &&
+	    scsi_inquiry_decode((const uint8_t *)data, (size_t)bytes, path, &below, &ignored) == 0)
+		facts->is_tgtd |= below.is_tgtd;
+}
+
 static int facts_of_block(struct disk_file *file, const struct stat *status,
 			  struct disk_facts *facts, struct err *err)
 {
@@ -342,19 +358,10 @@ static int facts_of_block(struct disk_file *file, const struct stat *status,
 	facts->sectors = bytes / facts->sector_bytes;
 	device_number_print(status->st_rdev, number);
 	device_identity(number, facts->id);
+	device_stack_each(number, target_note, facts);
 	if (major(status->st_rdev) == LOOP_MAJOR)
 		lasting_of_loop(file->fd, facts->lasting);
 	return 0;
-}
-
-static int has_kernel_session(int fd)
-{
-	char initiator[ISCSI_NAME_BYTES];
-	struct iscsi_lun url;
-	const int has = iscsi_kernel_find(fd, &url, initiator);
-
-	iscsi_url_wipe(&url);
-	return has;
 }
 
 /* Talk SCSI, if there is somebody who listens. `block` is what the block layer says of the same
@@ -382,7 +389,6 @@ static int scsi_attach(struct disk_file *file, mono_t deadline, const struct dis
 		return rc;
 	}
 	scsi.is_read_only |= facts->is_read_only;
-	scsi.can_await = file->can_await = scsi.is_tgtd && has_kernel_session(file->fd);
 	*facts = scsi;
 	return 0;
 }
@@ -487,6 +493,8 @@ static int file_open(const struct disk_spec *spec, mono_t deadline, struct disk_
 		rc = facts_find(file, spec, &status, deadline, facts, err);
 	if (rc == 0 && facts->sectors == 0)
 		rc = err_set(err, RC_CONFIG, "give it a size", "%s: has no sectors", spec->name);
+	facts->can_await = file->can_await = file->sg && facts->is_tgtd &&
+					     iscsi_kernel_has_session(&status);
 	if (rc == 0 && spec->options.follows_former && file->can_await)
 		rc = writes_await(file, deadline, err);
 	if (rc != 0) {

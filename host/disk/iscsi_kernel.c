@@ -59,20 +59,31 @@ static int session_read(const char *device, struct iscsi_lun *url, char initiato
 	return 1;
 }
 
+int iscsi_kernel_has_session(const struct stat *node)
+{
+	char pattern[PATH_MAX + 96], *device = device_scsi_folder(node);
+	glob_t found;
+	int has;
+
+	snprintf(pattern, sizeof pattern, "%s/../../" SESSION, device);
+	free(device);
+	files_find_await(pattern, &found);
+	has = found.gl_pathc > 0;
+	globfree(&found);
+	return has;
+}
+
 int iscsi_kernel_find(int fd, struct iscsi_lun *url, char initiator[ISCSI_NAME_BYTES])
 {
-	char number[DEVICE_NUMBER_BYTES], link[64], *device;
 	struct stat status;
+	char *device;
 	int has;
 
 	memset(url, 0, sizeof *url);
 	if (fstat(fd, &status) != 0)
 		return 0;
-	device_number_print(status.st_rdev, number);
-	snprintf(link, sizeof link, "/sys/dev/%s/%s/device",
-		 S_ISBLK(status.st_mode) ? "block" : "char", number);
-	device = realpath(link, NULL);
-	has = device && session_read(device, url, initiator);
+	device = device_scsi_folder(&status);
+	has = session_read(device, url, initiator);
 	free(device);
 	return has;
 }

@@ -7,9 +7,14 @@
 #ifndef HOLDFAST_ISCSI_KERNEL_H
 #define HOLDFAST_ISCSI_KERNEL_H
 
+#include <sys/stat.h>
+
 #include "host/disk/iscsi_url.h"
 
-/* fd: a SCSI block device or /dev/sgN. Returns whether it has such a session. A hypervisor's disk has none.
+/* Has this SCSI block device or /dev/sgN such a session, even one that cannot be read now (S1)? A hypervisor's disk has none. */
+int iscsi_kernel_has_session(const struct stat *node);
+
+/* fd: such a device. Returns whether its session could be read.
  * `initiator` is "" where the kernel does not tell it. *url has the session's secrets: see iscsi_url_wipe(). */
 int iscsi_kernel_find(int fd, struct iscsi_lun *url, char initiator[ISCSI_NAME_BYTES]);
 

@@ -198,6 +198,11 @@ static void path_accept(struct path *path, const struct hb_area *area)
 		lockd->super = area->super;
 		lockd->layout = area->layout;
 	}
+	if (disk_facts(path->disk)->is_tgtd && !disk_facts(path->disk)->can_await) /* S7 */
+		daemon_log(DAEMON_WARN,
+			   "%s: after a broken session tgtd can let an old write undo a newer one; "
+			   "name a whole unit by iscsi://",
+			   disk_name(path->disk));
 	if (!lockd->state)
 		return; /* the parts have not begun */
 	lockd_say(lockd, DAEMON_INFO, "disk %u is there: %s", d + 1, disk_name(path->disk));

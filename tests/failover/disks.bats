@@ -510,6 +510,9 @@ guards_change_behind_a() {
 	nothing_is_lost b
 	doctor_warns() { [[ $(on b holdfast disk doctor /dev/shared/db 2>&1) == *'lets nobody await them'* ]]; }
 	run ! doctor_warns
+	# S1: a session that cannot be read is still one.
+	on b sh -c 'rm /run/shared/.device-*/../../iscsi_session/*/targetname'
+	run ! doctor_warns
 	on b sh -c 'rm /run/shared/.device-*'
 	doctor_warns
 }
