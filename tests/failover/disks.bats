@@ -173,6 +173,7 @@ load disks
 		[[ $output == *"has another device"*"takeover_proof all"* ]]
 	}
 	has_another 'fs_mount_opt "-o logdev=/dev/log"'
+	has_another 'fs_mount_opt "-o rtdev=/dev/rt"'
 	# Only the start can tell of a disk that changes after the package was applied.
 	conf db /dev/shared/db "script_log_file $PWD/db.log"
 	on a cmapplyconf -f -P db.conf

@@ -382,6 +382,11 @@ static void only_a_write_committed_in_this_view_is_acted_on(void **state)
 	turn_settle();
 	assert_true(db->has_keeper);
 	put_answer(NULL);
+	/* Nor before the mirror shows it. */
+	packaged.version--;
+	turn_settle();
+	assert_true(db->has_keeper);
+	packaged.version++;
 	turn_settle();
 	assert_false(db->has_keeper);
 }
@@ -765,6 +770,17 @@ static void nothing_goes_up_once_the_node_has_given_up(void **state)
 	assert_int_equal(db->order.wanted, COPY_RUNNING);
 }
 
+static void the_lease_stays_once_the_node_has_given_up(void **state)
+{
+	packaged.clusterd.client = (void *)state;
+	lease_renew(3600000);
+	db->has_keeper = has_left_lease = packaged.world.is_quorate = 0;
+	machine_settle();
+	assert_false(has_left_lease);
+	packaged.world.is_quorate = 1;
+	packaged.clusterd.client = NULL;
+}
+
 /* So much later: "" as long as the copy stays. */
 static const char *disk_loss_after(uint32_t ms, enum copy_state state)
 {
@@ -913,6 +929,7 @@ int main(void)
 		cmocka_unit_test(no_copy_is_adopted_beside_cmmodnet),
 		cmocka_unit_test(no_order_overwrites_a_stop_by_hand),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
+		cmocka_unit_test(the_lease_stays_once_the_node_has_given_up),
 		cmocka_unit_test(a_lost_disk_counts_while_another_node_has_it),
 		cmocka_unit_test(a_report_of_leftovers_stays_until_they_are_noted),
 		cmocka_unit_test(a_file_that_cannot_be_read_may_be_another),

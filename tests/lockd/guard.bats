@@ -396,6 +396,14 @@ teardown() { guard_teardown; }
 	guard_is a ejected
 }
 
+@test "so does a memory that only seems to be of another boot" {
+	nodes a
+	stop a
+	printf 'another boot' 1<>"$(echo run/a/*.db.guard)"
+	daemon a 1
+	guard_is a ejected
+}
+
 @test "a holder that won by ejection is off: lock break asks for a word on the one before" {
 	export HOLDFAST_CONF=$dir/holdfast.conf
 	printf '%s\n' "FENCE_HISTORY $dir/history" 'FENCE_DEVICE pdu' 'FENCE_AGENT fence_testing' \
