@@ -74,10 +74,11 @@ load disks
 	nodes start a lockd
 	# Its sweep is over by the time that another lock has come and gone.
 	eventually on a holdfast lock run other -- true
-	on a holdfast lock show --json db | jq -e '.state == "held"'
+	on a holdfast lock show --json db | jq -e '.state == "held" and .node == 1'
 	on a pkill -CONT -x adapter
 	runs_on b
 	eventually on a holdfast package move db a
+	run ! grep 'this node was ejected' "$NODES/log"
 }
 
 @test "S10: so does a halt of its node wait for that" {
