@@ -144,16 +144,20 @@ struct lock_keys {
 struct lock_guard_facts {
 	int is_ready;  /* every disk answers */
 	int is_barred; /* this node must not have them: it was ejected, or they are wrongly named */
-	int is_by_hand;	 /* each disk shows a key that was set by hand, and no other */
-	int has_session; /* the command reaches a disk by an initiator of its own */
-	uint32_t digest; /* as in struct lock_term */
-	uint32_t seen;	 /* the same, also if they do not reserve */
+	int is_by_hand;	    /* each disk shows a key that was set by hand, and no other */
+	int has_session;    /* the command reaches a disk by an initiator of its own */
+	uint32_t digest;    /* as in struct lock_term */
+	uint32_t seen;	    /* the same, also if they do not reserve */
+	uint32_t reserving; /* of those that reserve; 0: none */
 	unsigned disks;
 	uint32_t key_cluster; /* of every key of this lock */
 	int keeps_key; /* a package has gone on without the lock, and keeps its key in our next term */
 	uint64_t key;		      /* the last one of this node */
 	const struct lock_keys *keys; /* for each disk */
 };
+
+/* S12: is `digest` that of our URLs, and of other disks than they lead to here? */
+int lock_urls_mislead(const struct lock_guard_facts *guard, uint32_t digest);
 
 /* ---- the core ---- */
 
@@ -282,7 +286,7 @@ struct lock_action {
 	uint64_t term;
 	uint64_t epoch; /* of that term */
 	uint64_t token;
-	const struct lock_term *value;	/* CLAIM: the proposal; valid until the next step */
+	const struct lock_term *value;	/* CLAIM, TELL: the job's term; valid until the next step */
 	const struct lock_term *holder; /* TELL, DONE: the one in the way; as long; NULL: none */
 	enum lock_fate fate;		/* of the holder */
 	mono_t at;			/* LOCK_FATE_PENDING: when it is over */

@@ -104,6 +104,7 @@ void lock_job_tell(struct lock_job *job, struct lock_out *out, enum lock_told to
 	job->told = told;
 	action = lock_action_add(out, LOCK_ACTION_TELL, job);
 	action->told = told;
+	action->value = &job->value;
 	action->was_guarded = job->was_guarded;
 	action->rc = rc;
 	if (told == LOCK_TOLD_WAITING)
@@ -257,9 +258,15 @@ static int is_misled(const struct lock_core *core, const struct lock_job *job)
 	if (!core->config.is_clustered || !job->named_guard)
 		return 0;
 	guard = &core->guards[job->named_guard - 1];
-	return guard->is_ready && !guard->is_by_hand &&
-	       lock_urls_same(job->last_guard, guard->seen) &&
-	       !lock_disks_same(job->last_guard, guard->seen);
+	return guard->is_ready && !guard->is_by_hand && lock_urls_mislead(guard, job->last_guard);
+}
+
+/* A break forgets the disks only where they are in the way. */
+static uint32_t disks_known(const struct lock_core *core, const struct lock_job *job)
+{
+	if (job->is_break)
+		return is_misled(core, job) ? 0 : job->last_guard;
+	return guard_of(core, job)->digest ? 0 : guard_of(core, job)->reserving;
 }
 
 /* Claim `term` for the job, or try later if something is in the way. */
@@ -300,6 +307,7 @@ static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_
 	}
 	job->term = term;
 	job->value.guard = guard_of(core, job)->digest;
+	job->value.known = disks_known(core, job);
 	/* Our key will be of an earlier term, and must count all the same. */
 	if (job->value.guard && guard_of(core, job)->keeps_key && !job->is_break)
 		lock_job_owe_own(core, job);
@@ -711,7 +719,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		return;
 	}
 	job->in_doubt = 0;
-	job->last_guard = term ? said->guard : 0;
+	job->last_guard = term ? said->guard ?: said->known : 0;
 	if (term && job->epoch_least < said->epoch)
 		job->epoch_least = said->epoch;
 	if (guard_of(core, job)->is_barred) {

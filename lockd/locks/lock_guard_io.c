@@ -292,14 +292,16 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 							   guard->core.memory.is_detached,
 					      .key = guard->core.memory.key,
 					      .keys = link->keys };
-	uint32_t ids = 0, urls = 0;
+	uint32_t ids = 0, reserving = 0, urls = 0;
 	int all_reserve = 1;
 
 	for (unsigned d = 0; d < guard->units_count; d++) {
 		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
+		const uint32_t id = crc32c(facts->id, strlen(facts->id)) * weight_of(link, d);
 
 		/* A sum, so that the order of the options does not matter. */
-		ids += crc32c(facts->id, strlen(facts->id)) * weight_of(link, d);
+		ids += id;
+		reserving += facts->reserves == 1 ? id : 0;
 		urls += crc32c(guard->units[d].url, strlen(guard->units[d].url));
 		link->keys[d] = (struct lock_keys){ facts->keys, facts->keys_count };
 		told_core.is_by_hand &= is_by_hand(guard, facts);
@@ -316,6 +318,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 		}
 	}
 	told_core.seen = lock_digest(ids, urls);
+	told_core.reserving = reserving ? lock_digest(reserving, urls) : 0;
 	told_core.digest = all_reserve ? told_core.seen : 0;
 	/* The last release has not reached every disk yet. */
 	if (guard->core.memory.is_dirty && !guard->core.memory.is_detached && !link->job)

@@ -238,6 +238,8 @@ static int granted(struct lock_ask *ask, const struct lock_action *action)
 	ask->is_held = 1;
 	ask->note = (struct lock_note){ .slot = action->slot,
 					.term = action->term,
+					.guard = action->value->guard,
+					.known = action->value->known,
 					.incarnation = ask->locks->core.incarnation,
 					.epoch = action->epoch };
 	lease_note(ask);

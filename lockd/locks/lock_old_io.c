@@ -155,6 +155,8 @@ static void old_adopt(struct lockd_locks *locks, struct lock_ask *ask)
 {
 	struct lock_term term = { .kind = LOCK_HELD,
 				  .node = locks->core.config.node,
+				  .guard = ask->note.guard,
+				  .known = ask->note.known,
 				  .epoch = ask->note.epoch,
 				  .incarnation = ask->note.incarnation };
 	struct lock_event event = { .kind = LOCK_EVENT_ADOPT,

@@ -129,6 +129,10 @@ int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err
 						 (json_int_t)note->kill_left_ms));
 	if (object && note->epoch)
 		json_object_set_new(object, "epoch", json_integer((json_int_t)note->epoch));
+	if (object && (note->guard || note->known))
+		json_object_update_new(object,
+				       json_pack("{s:I, s:I}", "guard", (json_int_t)note->guard,
+						 "known", (json_int_t)note->known));
 	if (object && note->is_detached)
 		json_object_set_new(object, "detached", json_true());
 	if (object && run->devices)
@@ -175,6 +179,8 @@ static int note_read(const char *text, struct lock_run *run, struct lock_note *n
 				    .incarnation = (uint32_t)member_number(object, "incarnation"),
 				    .until = { member_number(object, "until_ns") } };
 	note->is_detached = is_detached;
+	note->guard = (uint32_t)member_number(object, "guard");
+	note->known = (uint32_t)member_number(object, "known");
 	note->term_left_ms = (uint32_t)member_number(object, "term_left_ms");
 	note->kill_left_ms = (uint32_t)member_number(object, "kill_left_ms");
 	snprintf(note->name, sizeof note->name, "%s", name);

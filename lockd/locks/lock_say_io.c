@@ -81,6 +81,8 @@ static int guards_differ(const struct lock_guard_facts *ours, const struct lock_
 	if (holder->guard && !holder->epoch &&
 	    (fate == LOCK_FATE_PENDING || fate == LOCK_FATE_UNPROVABLE))
 		return proof != LOCK_PROOF_RESERVATION;
+	if (holder->epoch && lock_urls_mislead(ours, holder->known))
+		return 1;
 	return (holder->guard || ours->digest) && !lock_disks_same(holder->guard, ours->digest);
 }
 

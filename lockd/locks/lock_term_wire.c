@@ -26,11 +26,11 @@ const char *lock_proof_word(enum lock_proof proof)
 	return (unsigned)proof < LOCK_PROOFS ? words[proof] : "?";
 }
 
-enum { DIGEST_URLS = 0xfff };
+enum { DIGEST_URLS = 0xfff, DIGEST_GUARDS = 1 /* clear on the disk for `known` */ };
 
 uint32_t lock_digest(uint32_t ids, uint32_t urls)
 {
-	return (ids & ~(uint32_t)DIGEST_URLS) | (urls & DIGEST_URLS) | 1;
+	return (ids & ~(uint32_t)DIGEST_URLS) | (urls & DIGEST_URLS) | DIGEST_GUARDS;
 }
 
 int lock_disks_same(uint32_t a, uint32_t b)
@@ -64,7 +64,7 @@ uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *t
 	bytes_put32(&out, term->lease_ms);
 	bytes_put32(&out, term->watchdog_ms);
 	bytes_put32(&out, term->grain_ms);
-	bytes_put32(&out, term->guard);
+	bytes_put32(&out, term->guard ?: term->known & ~(uint32_t)DIGEST_GUARDS);
 	bytes_put64(&out, term->wall_s);
 	bytes_put8(&out, (uint8_t)name);
 	bytes_put8(&out, (uint8_t)by);
@@ -99,6 +99,16 @@ static int text_ok(const char *text, size_t bytes)
 	       memcmp(clean, text, bytes) == 0;
 }
 
+static void digest_get(struct bytes_in *in, struct lock_term *term)
+{
+	const uint32_t digest = bytes_get32(in);
+
+	if (digest & DIGEST_GUARDS)
+		term->guard = digest;
+	else if (digest)
+		term->known = digest | DIGEST_GUARDS;
+}
+
 static int value_get(struct bytes_in *in, struct lock_term *term)
 {
 	size_t name, by, command;
@@ -113,7 +123,7 @@ static int value_get(struct bytes_in *in, struct lock_term *term)
 	term->lease_ms = bytes_get32(in);
 	term->watchdog_ms = bytes_get32(in);
 	term->grain_ms = bytes_get32(in);
-	term->guard = bytes_get32(in);
+	digest_get(in, term);
 	term->wall_s = bytes_get64(in);
 	name = bytes_get8(in);
 	by = bytes_get8(in);

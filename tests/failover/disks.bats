@@ -680,7 +680,7 @@ mount_pin() {
 	must a package-move '"name":"db"'
 	runs_on b
 	await a .ejected
-	is_shut_out a
+	on b holdfast pr keys --json /dev/shared/db | jq -se 'map(select(.kind == "key").key[10:14]) == ["0002"]'
 	nothing_is_lost b
 }
 

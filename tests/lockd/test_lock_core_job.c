@@ -647,6 +647,24 @@ static void revoked_term_owes_its_own_ejection(void **state)
 	event.lease_until = core.lease_until;
 	lock_core_step(&core, &event, &out);
 	assert_int_equal(job->value.owed, 1);
+	assert_int_equal(job->value.guard, guard.digest);
+}
+
+static void break_forgets_only_disks_that_are_in_the_way(void **state)
+{
+	(void)state;
+	for (int are_same = 0; are_same <= 1; are_same++) {
+		struct lock_term *said = lost_with_other_disks();
+
+		if (are_same)
+			said->guard = guard.digest;
+		job->is_break = 1;
+		job->guard = 0;
+		job->confirmed = TERM;
+		lock_job_judge(&core, job, &out, peers, TERM, said);
+		assert_int_equal(job->stage, LOCK_STAGE_CLAIM);
+		assert_int_equal(job->value.known, are_same ? guard.digest : 0);
+	}
 }
 
 static void detach_succeeds_only_when_it_is_written(void **state)
@@ -831,6 +849,7 @@ int main(void)
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
 		cmocka_unit_test(ejection_that_is_still_owed_needs_another_proof),
 		cmocka_unit_test(revoked_term_owes_its_own_ejection),
+		cmocka_unit_test(break_forgets_only_disks_that_are_in_the_way),
 		cmocka_unit_test(detach_succeeds_only_when_it_is_written),
 		cmocka_unit_test(failed_attach_leaves_the_lock_detached),
 		cmocka_unit_test(leftover_term_of_a_running_package_is_not_free),
