@@ -36,7 +36,7 @@ int device_of_generic(const char *path, char node[DEVICE_NODE_BYTES]);
 char *device_scsi_folder(const struct stat *node);
 
 /* Have the kernel zero blocks of this SCSI disk, or /dev/sgN, by plain writes, for as long as the device exists.
- * Returns 0, or RC_CONFIG or RC_UNREACHABLE. */
+ * That needs CAP_SYS_ADMIN, unless it is so already. Returns 0, or RC_CONFIG or RC_UNREACHABLE. */
 int device_write_same_stop(const char *path, struct err *err);
 
 /* What sysfs says of it, in the form of disk_identity.h. A partition has the identity of its disk, and its own number.

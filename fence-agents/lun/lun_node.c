@@ -421,7 +421,7 @@ int lun_node_on(struct fence_ctx *ctx)
 	int is_admitted, rc;
 
 	keys_load(lun);
-	rc = lun_paths_prepare(ctx);
+	rc = lun_paths_check(ctx);
 	if (rc == 0)
 		rc = on_admit(ctx, units_lost(lun, 0), &is_admitted);
 	if (rc)

@@ -273,7 +273,7 @@ void lun_session_close(struct fence_ctx *ctx)
 
 /* ---- flaws of targets ---- */
 
-int lun_paths_prepare(struct fence_ctx *ctx)
+int lun_paths_check(struct fence_ctx *ctx)
 {
 	struct lun *lun = fence_data(ctx);
 	struct err err;

@@ -46,8 +46,9 @@ int64_t lun_step_left_ms(struct fence_ctx *ctx);
 /* Run the call on all units of the set in parallel, and wait. A unit without an open path fails. */
 void lun_units_run(struct fence_ctx *ctx, lun_call *call, uint64_t set, int64_t left_ms);
 
-/* The flaws of reservations/pr_flaws_io.h. Prepare each open path for a key of this node. */
-int lun_paths_prepare(struct fence_ctx *ctx);
+/* The flaws of reservations/pr_flaws_io.h. Is each open path fit for a key of this node?
+ * The agent has given up the privilege to make it so. */
+int lun_paths_check(struct fence_ctx *ctx);
 
 /* A lun_call, after the ejection and the drain. LUN_OK: the target has no earlier command left, or cannot tell. */
 void lun_unit_await(struct lun_unit *unit);
