@@ -32,8 +32,14 @@ static void told(void *context, const struct guard_action *action)
 {
 	(void)context;
 	hand.is_told = 1;
-	if (action->kind != GUARD_ACTION_TAKEN)
+	if (action->kind != GUARD_ACTION_TAKEN && action->kind != GUARD_ACTION_RELEASED)
 		guard_action_explain(hand.guard, action, &hand.err);
+}
+
+static int has_term(const void *context)
+{
+	(void)context;
+	return 1;
 }
 
 /* A path that is up has read the keys. Nobody registers a path later, so all get their time. */
@@ -73,12 +79,10 @@ static int disks_have(const struct guard *guard, uint64_t key, int any_term)
 	return 1;
 }
 
-static int disks_take(struct guard *guard, uint64_t key, struct err *err)
+static int answer_await(struct guard *guard, struct guard_event *event, struct err *err)
 {
-	guard_step(guard, &(struct guard_event){ .kind = GUARD_EVENT_TAKE,
-						 .key = key,
-						 .is_package = 1,
-						 .is_unsettled = guard_key_is_by_hand(key) });
+	hand.is_told = 0;
+	guard_step(guard, event);
 	while (!hand.is_told) {
 		struct guard_event ours = { .kind = GUARD_EVENT_TERM,
 					    .token = hand.term_token,
@@ -92,6 +96,34 @@ static int disks_take(struct guard *guard, uint64_t key, struct err *err)
 	}
 	*err = hand.err;
 	return err->rc;
+}
+
+static int disks_take(struct guard *guard, uint64_t key, struct err *err)
+{
+	struct guard_event take = { .kind = GUARD_EVENT_TAKE,
+				    .key = key,
+				    .is_package = 1,
+				    .is_unsettled = guard_key_is_by_hand(key) };
+
+	return answer_await(guard, &take, err);
+}
+
+/* The last term has ended while lockd or the disks were away. So nobody has seen yet that its key was never ejected (S10).
+ * A lockd that runs must find that in the file before it misses the key. */
+static int release_finish(struct guard *guard, struct err *err)
+{
+	const struct guard_memory *memory = &guard->core.memory;
+
+	if (!memory->is_dirty || memory->is_detached)
+		return 0;
+	if (answer_await(guard, &(struct guard_event){ .kind = GUARD_EVENT_RELEASE }, err))
+		return err->rc;
+	if (memory->is_dirty)
+		return err_set(
+			err, RC_UNREACHABLE, "try again; see holdfast pr keys",
+			"lock %s: its data disks have not shown this node's last key in time",
+			guard->lock);
+	return guard_memory_keep(&guard->file, memory, err);
 }
 
 /* S10: this machine may have had the same disks under another name. */
@@ -112,12 +144,15 @@ static void former_found(const struct guard_former *former, void *context)
 
 static int take_do(struct guard *guard, uint64_t key, struct err *err)
 {
-	const struct guard_memory before = guard->core.memory;
+	struct guard_memory before;
 
 	if (guard_formers_each(guard->lockd, former_found, guard, err))
 		return err->rc;
 	*err = hand.err;
-	if (err->rc || disks_take(guard, key, err) || before.is_dirty)
+	if (err->rc || release_finish(guard, err))
+		return err->rc;
+	before = guard->core.memory;
+	if (disks_take(guard, key, err) || before.is_dirty)
 		return err->rc;
 	guard->file.is_by_hand = 1;
 	return guard_memory_keep(&guard->file, &before, err);
@@ -140,7 +175,7 @@ static int release_do(struct guard *guard, uint64_t key, struct err *err)
 							  : 0;
 }
 
-/* A dirty machine has the disks from a package that was detached, and keeps that key. */
+/* A package that was detached keeps its key, and its machine stays dirty. */
 static int deed_do(struct guard *guard, const char *deed, struct err *err)
 {
 	const uint64_t key = pr_key_make(guard_key_cluster(guard),
@@ -179,7 +214,9 @@ static void disks_name(struct lockd_options *options, const char *lock, char *co
 
 int guard_by_hand(struct lockd *lockd, const char *lock, char *const *disks, struct err *err)
 {
-	static const struct guard_hooks hooks = { .read_term = term_ask, .told = told };
+	static const struct guard_hooks hooks = { .read_term = term_ask,
+						  .told = told,
+						  .has_term = has_term };
 	struct lockd_options *options = &lockd->options;
 	const char *deed = options->by_hand;
 	int is_guarded = 0;

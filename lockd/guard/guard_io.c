@@ -205,6 +205,13 @@ void guard_step(struct guard *guard, struct guard_event *event)
 	boot_timer_set(&guard->timer, guard_core_deadline(&guard->core));
 }
 
+/* Is the machine dirty only for lack of a look at the disks? */
+static int owes_release(const struct guard *guard)
+{
+	return guard->core.memory.is_dirty && !guard->core.memory.is_detached &&
+	       (guard->core.stage == GUARD_RELEASING || !guard->hooks->has_term(guard->context));
+}
+
 void guard_recall(struct guard *guard)
 {
 	struct guard_memory *memory = &guard->core.memory, noted;
@@ -213,12 +220,13 @@ void guard_recall(struct guard *guard)
 	if (guard->file.fd < 0)
 		guard_memory_open(&guard->file, guard->lockd, guard->lock, &noted, &ignored);
 	/* A guard that serves a term looks at the disks itself. */
-	if ((memory->is_dirty && !memory->is_detached) || guard_memory_read(&guard->file, &noted))
+	if ((memory->is_dirty && !memory->is_detached && !owes_release(guard)) ||
+	    guard_memory_read(&guard->file, &noted))
 		return;
 	if (!memory->is_dirty)
 		memory->is_ejected |= noted.is_ejected;
 	else if (!noted.is_dirty && !noted.is_ejected && !guard->file_failure.rc)
-		memory->is_dirty = memory->is_detached = 0;
+		guard->is_inherited = memory->is_dirty = memory->is_detached = 0;
 }
 
 static void timer_fired(struct boot_timer *timer)
@@ -282,6 +290,8 @@ static void job_done(const struct pr_result *result, const struct pr_core *engin
 		unit->is_persistent = engine->aptpl;
 	}
 	result_note(unit, &guard->core.disks[d], result);
+	if (owes_release(guard))
+		guard_recall(guard);
 	/* A release has nothing to do there, and what it has freed cannot write to the former disk. A holder goes on as if that
 	 * one did not answer. */
 	if (is_replaced(unit) && guard->core.stage == GUARD_RELEASING) {

@@ -22,6 +22,8 @@ struct guard_hooks {
 	int (*read_term)(void *context, uint64_t token);
 	/* TAKEN, FAILED, EJECTED or RELEASED. */
 	void (*told)(void *context, const struct guard_action *action);
+	/* Does the guard serve a term now? */
+	int (*has_term)(const void *context);
 };
 
 struct guard_unit {
@@ -59,8 +61,8 @@ int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *
 /* Any event but DONE; the time is filled in. */
 void guard_step(struct guard *guard, struct guard_event *event);
 
-/* Learn what `lockd --by-hand` has noted since the guard was opened: a take, an ejection (S10), or the clean stop of a
- * detached package. */
+/* Learn what `lockd --by-hand` has noted since the guard was opened: a take, an ejection (S10), the clean stop of a
+ * detached package, or the end of a release. */
 void guard_recall(struct guard *guard);
 
 /* The upper half of every key of this lock: the cluster's id, mixed with the lock's name. Not 0. */

@@ -63,6 +63,11 @@ static void told(void *context, const struct guard_action *action)
 		lock_step_later(link->locks, &event);
 }
 
+static int has_term(const void *context)
+{
+	return ((const struct lock_guard *)context)->job != 0;
+}
+
 /* ---- from the lock ---- */
 
 void lock_guard_take(struct lock_ask *ask, const struct lock_action *action)
@@ -267,7 +272,7 @@ static int is_by_hand(const struct guard *guard, const struct pr_facts *facts)
 	for (unsigned i = 0; i < facts->keys_count; i++)
 		if (!guard_key_is_by_hand(facts->keys[i]))
 			return 0;
-	return facts->paths_up && nodes_registered(guard, facts);
+	return facts->reserves == 0 || (facts->paths_up && nodes_registered(guard, facts));
 }
 
 /* S12: two disks may have each other's names. The nodes of a cluster have the same URLs, so there their order counts. */
@@ -319,6 +324,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 	}
 	told_core.seen = lock_digest(ids, urls);
 	told_core.reserving = reserving ? lock_digest(reserving, urls) : 0;
+	told_core.is_by_hand &= reserving != 0;
 	told_core.digest = all_reserve ? told_core.seen : 0;
 	/* The last release has not reached every disk yet. */
 	if (guard->core.memory.is_dirty && !guard->core.memory.is_detached && !link->job)
@@ -456,7 +462,9 @@ int lock_abandoned_check(const struct lockd_locks *locks, const char *name, stru
 
 int lock_guards_open(struct lockd_locks *locks, struct err *err)
 {
-	static const struct guard_hooks hooks = { .read_term = term_ask, .told = told };
+	static const struct guard_hooks hooks = { .read_term = term_ask,
+						  .told = told,
+						  .has_term = has_term };
 	const struct lockd_options *options = &locks->lockd->options;
 
 	locks->guards_count = 0;
