@@ -467,4 +467,8 @@ uint32_t lock_name_slot(const char *name, uint32_t slots);
 const char *lock_why_word(enum lock_why why);
 const char *lock_fate_word(enum lock_fate fate);
 
+/* What the heartbeat says of that very holder. LOCK_PEER_NEVER: nothing that can be believed. */
+enum lock_peer_state lock_holder_state(const struct lock_core *core, const struct lock_term *said,
+				       const struct lock_peer *peers);
+
 #endif

@@ -308,6 +308,8 @@ static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_
 	job->term = term;
 	job->value.guard = guard_of(core, job)->digest;
 	job->value.known = disks_known(core, job);
+	job->value.is_unused = job->victim && core->config.is_clustered &&
+			       !lock_urls_same(job->last_guard, guard_of(core, job)->seen);
 	/* Our key will be of an earlier term, and must count all the same. */
 	if (job->value.guard && guard_of(core, job)->keeps_key && !job->is_break)
 		lock_job_owe_own(core, job);
@@ -719,7 +721,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		return;
 	}
 	job->in_doubt = 0;
-	job->last_guard = term ? said->guard ?: said->known : 0;
+	job->last_guard = term ? lock_term_disks(said) : 0;
 	if (term && job->epoch_least < said->epoch)
 		job->epoch_least = said->epoch;
 	if (guard_of(core, job)->is_barred) {

@@ -67,10 +67,6 @@ uint16_t lock_owed_from(const struct lock_guard_facts *guard, uint64_t term,
 /* The job's next term owes the ejection of this node's own key. */
 void lock_job_owe_own(const struct lock_core *core, struct lock_job *job);
 
-/* What the heartbeat says of that very holder. LOCK_PEER_NEVER: nothing that can be believed. */
-enum lock_peer_state lock_holder_state(const struct lock_core *core, const struct lock_term *said,
-				       const struct lock_peer *peers);
-
 /* lock_core_view.c */
 
 /* In either mode: until when a job may claim and start; when commands get SIGTERM, and SIGKILL. */

@@ -148,6 +148,7 @@ void lock_guards_join(struct lockd_locks *locks)
 
 		guard_step(guard, &(struct guard_event){ .kind = GUARD_EVENT_TERM,
 							 .token = guard->core.term_asked });
+		locks->guards[g].twins.read_at = (mono_t){ 0 };
 	}
 }
 
@@ -252,8 +253,7 @@ static int clash_check(const struct lockd_locks *locks, struct guard_unit *unit)
 	return abandoned_disk_check(locks, unit);
 }
 
-/* The nodes that have a key of this lock on a disk; bit n-1: node n. */
-static uint64_t nodes_registered(const struct guard *guard, const struct pr_facts *facts)
+uint64_t lock_guard_registered(const struct guard *guard, const struct pr_facts *facts)
 {
 	uint64_t nodes = 0;
 
@@ -272,7 +272,7 @@ static int is_by_hand(const struct guard *guard, const struct pr_facts *facts)
 	for (unsigned i = 0; i < facts->keys_count; i++)
 		if (!guard_key_is_by_hand(facts->keys[i]))
 			return 0;
-	return facts->reserves == 0 || (facts->paths_up && nodes_registered(guard, facts));
+	return facts->reserves == 0 || (facts->paths_up && lock_guard_registered(guard, facts));
 }
 
 /* S12: two disks may have each other's names. The nodes of a cluster have the same URLs, so there their order counts. */
@@ -317,7 +317,9 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 			told_core.is_ready = 0;
 			link->missing = d;
 		}
-		if (clash_check(link->locks, &guard->units[d]) && !link->job) {
+		if ((clash_check(link->locks, &guard->units[d]) ||
+		     lock_twin_check(link, d, &guard->units[d].clash)) &&
+		    !link->job) {
 			told_core.is_barred = 1;
 			link->why = guard->units[d].clash;
 		}
@@ -410,6 +412,7 @@ void lock_guards_report(struct lockd_locks *locks)
 	for (unsigned g = 0; g < locks->guards_count; g++) {
 		guard_paths_log(locks->guards[g].guard, paths_tell, &locks->guards[g]);
 		guard_recall(locks->guards[g].guard);
+		lock_twins_look(&locks->guards[g]);
 	}
 	if (lock_guards_ejected(locks) && heartbeat &&
 	    !(hb_io_core(heartbeat)->slot.beat.flags & SLOT_FLAG_EJECTED))

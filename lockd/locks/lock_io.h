@@ -21,6 +21,15 @@ enum { LOCK_TERM_PART = 3, LOCK_KILL_PART = 6 };
 
 struct lock_list;
 
+/* The state of lock_twin_io.c. */
+struct lock_twins {
+	uint32_t shared, found; /* bit d: disk d is no twin; it is one */
+	uint32_t passed;	/* slots of other locks, in the search for that of this one */
+	uint64_t term;		/* that a living node holds; 0: none */
+	mono_t key_due;
+	mono_t read_at; /* MONO_NEVER: a read is under way */
+};
+
 /* The guard of a lock, and the job that it serves. */
 struct lock_guard {
 	struct lockd_locks *locks;
@@ -31,6 +40,7 @@ struct lock_guard {
 	struct lock_keys keys[GUARD_DISKS_MAX]; /* of its struct lock_guard_facts */
 	struct err why;				/* of LOCK_WHY_GUARD */
 	unsigned missing; /* of LOCK_TOLD_GUARD: a disk that does not answer */
+	struct lock_twins twins;
 };
 
 /* A job of the core, and who asked for it. */
@@ -178,6 +188,16 @@ int lock_guard_protects(const struct lock_guard *link);
 void lock_guards_join(struct lockd_locks *locks);
 /* "guards" of the status; a new reference. */
 json_t *lock_guards_json(struct lockd_locks *locks);
+
+/* The nodes that have a key of this lock on a disk; bit n-1: node n. */
+uint64_t lock_guard_registered(const struct guard *guard, const struct pr_facts *facts);
+
+/* ---- lock_twin_io.c ---- */
+
+/* Once an interval. It reads the lock's term only while a disk has shown no key of another node. */
+void lock_twins_look(struct lock_guard *link);
+/* RC_CONFIG if that disk of the guard is a twin; else 0. */
+int lock_twin_check(const struct lock_guard *link, unsigned disk, struct err *err);
 
 /* ---- lock_view_io.c ---- */
 

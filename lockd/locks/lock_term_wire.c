@@ -27,6 +27,7 @@ const char *lock_proof_word(enum lock_proof proof)
 }
 
 enum { DIGEST_URLS = 0xfff, DIGEST_GUARDS = 1 /* clear on the disk for `known` */ };
+enum { FENCE_UNUSED = 2 };
 
 uint32_t lock_digest(uint32_t ids, uint32_t urls)
 {
@@ -41,6 +42,11 @@ int lock_disks_same(uint32_t a, uint32_t b)
 int lock_urls_same(uint32_t a, uint32_t b)
 {
 	return a && b && ((a ^ b) & DIGEST_URLS) == 0;
+}
+
+uint32_t lock_term_disks(const struct lock_term *term)
+{
+	return term->is_unused ? 0 : term->guard ?: term->known;
 }
 
 /* A lockd that knows no views must not read a term that rests on one. */
@@ -73,7 +79,7 @@ uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *t
 	bytes_put8(&out, term->is_unsettled);
 	bytes_put32(&out, term->member_timeout_ms);
 	bytes_put64(&out, term->owed);
-	bytes_put8(&out, term->is_fence);
+	bytes_put8(&out, term->is_unused ? FENCE_UNUSED : term->is_fence);
 	if (version_of(term) >= LOCK_VALUE_VERSION_VIEW)
 		bytes_put64(&out, term->epoch);
 	if (version_of(term) == LOCK_VALUE_VERSION_OWED)
@@ -112,7 +118,7 @@ static void digest_get(struct bytes_in *in, struct lock_term *term)
 static int value_get(struct bytes_in *in, struct lock_term *term)
 {
 	size_t name, by, command;
-	uint8_t version;
+	uint8_t version, fence;
 
 	if (bytes_left(in) < LOCK_VALUE_HEAD_BYTES)
 		return -1;
@@ -132,7 +138,9 @@ static int value_get(struct bytes_in *in, struct lock_term *term)
 	term->is_unsettled = bytes_get8(in);
 	term->member_timeout_ms = bytes_get32(in);
 	term->owed = bytes_get64(in);
-	term->is_fence = bytes_get8(in);
+	fence = bytes_get8(in);
+	term->is_fence = fence != 0;
+	term->is_unused = fence == FENCE_UNUSED;
 	if (version >= LOCK_VALUE_VERSION_VIEW) {
 		if (bytes_left(in) < LOCK_VALUE_EPOCH_BYTES)
 			return -1;
@@ -147,7 +155,7 @@ static int value_get(struct bytes_in *in, struct lock_term *term)
 	text_get(in, term->by, by);
 	text_get(in, term->command, command);
 	if (term->kind == 0 || term->kind >= LOCK_KINDS || term->proof >= LOCK_PROOFS ||
-	    term->is_unsettled > 1 || term->is_fence > 1)
+	    term->is_unsettled > 1 || fence > FENCE_UNUSED)
 		return -1;
 	if (term->node == 0 || term->node > NODES_MAX || term->incarnation == 0)
 		return -1;

@@ -47,6 +47,7 @@ struct lock_term {
 	uint8_t proof;	      /* LOCK_HELD, LOCK_BROKEN */
 	uint8_t is_unsettled; /* LOCK_RELEASED: writes to the data disks may still be under way */
 	uint8_t is_fence;     /* a fence agent asked for it: the holder before counts as ejected */
+	uint8_t is_unused; /* with is_fence: nothing has run on these disks, so the lock does not remember them */
 	uint64_t owed; /* bit n-1: node n held the lock before, and may not have been ejected yet */
 	uint16_t owed_from; /* the term of their oldest key, as a key has it; 0: not known */
 	uint16_t node;
@@ -70,6 +71,9 @@ uint32_t lock_digest(uint32_t ids, uint32_t urls);
 /* Are two digests those of the same disks? Of the same URLs? 0 is the same as nothing. */
 int lock_disks_same(uint32_t a, uint32_t b);
 int lock_urls_same(uint32_t a, uint32_t b);
+
+/* The digest of the disks that the lock remembers in this term; 0: none. */
+uint32_t lock_term_disks(const struct lock_term *term);
 
 /* Returns the length. */
 uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *term);

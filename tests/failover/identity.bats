@@ -1,21 +1,27 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# identity.bats - the lock remembers its disks (S12). On b the name of db's disk leads to another disk.
+# identity.bats - the lock remembers its disks (S12). The name of db's disk leads to another disk on some node.
 
 bats_require_minimum_version 1.5.0
 load disks
 
 two_disks() { cluster 2 --packages --shared db --shared other --watchdog 5 --set 'MEMBER_TIMEOUT 5s'; }
 
-# runs_misnamed [SED]: with that further change of the cluster file
-runs_misnamed() {
-	on a ln -s shared/db /run/name
-	on b ln -s shared/other /run/name
-	sed "/GUARDED_DISK other/d; s|/dev/shared/db|/run/name|; ${1:-}" "$NODES/cluster.conf" >new.conf
-	must a apply "\"text\":$(jq -Rs . new.conf)"
+apply() { must a apply "\"text\":$(jq -Rs . new.conf)"; }
+
+# named DISK-OF-A DISK-OF-B [SED]: with that further change of the cluster file
+named() {
+	on a ln -s "shared/$1" /run/name
+	on b ln -s "shared/$2" /run/name
+	sed "/GUARDED_DISK other/d; s|/dev/shared/db|/run/name|; ${3:-}" "$NODES/cluster.conf" >new.conf
+	apply
 	eventually guards_name a
 	eventually guards_name b
+}
+
+runs_misnamed() {
+	named db other "$@"
 	SOURCE=/run/name db_add
 	runs_on a
 	eventually says_other_disks b
@@ -66,4 +72,51 @@ thin_disks() {
 	nodes power off b
 	await a '.nodes[1].proof.data != null'
 	nodes is a '.nodes[1].proof.data == "watchdog"'
+}
+
+@test "an exclusion does not pass for the first start" {
+	two_disks
+	named other db
+	nodes power off b
+	is_excluded a b
+	nodes power on b
+	on b ln -s shared/db /run/name
+	members a b
+	eventually on b holdfast lock run --wait 5 db -- true
+	run ! on a holdfast lock run db -- true
+	[[ $output == *'lead to other disks here'* ]]
+}
+
+@test "the disks of break-glass are believed, also beside one that cannot reserve" {
+	two_disks
+	truncate -s 1M plain
+	named db db "1a GUARDED_DISK db $PWD/plain"
+	SOURCE=/run/name db_add
+	runs_on a
+	on a cmhaltcl -f
+	for node in a b; do
+		on $node ln -sfn shared/other /run/name
+		nodes restart $node lockd
+	done
+	on a holdfast package break-glass -y db
+	on a cmruncl
+	eventually on a holdfast package give-back -t 30 db
+	runs_on a
+	story_is 'a starts,a starts'
+}
+
+@test "a twin gets no package, and proves nothing" {
+	two_disks
+	nodes room tgtadm --lld iscsi --tid 252 --mode logicalunit --op update --lun 3 --params 'scsi_id=IET     00fc0002,scsi_sn=beaf2522'
+	named db other
+	SOURCE=/run/name db_add
+	runs_on a
+	eventually status_says b 'another disk with the same identifier'
+	eventually db_says a '.nodes[1].lacks == "disk"'
+	run ! on a holdfast package move db b
+	nodes power off a
+	await b '.nodes[0].proof.data != null'
+	nodes is b '.nodes[0].proof.data == "watchdog"'
+	run ! on b holdfast lock run db -- true
+	story_is 'a starts'
 }
