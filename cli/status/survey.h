@@ -64,8 +64,7 @@ void survey_demote(struct survey *survey, const char *cause);
 const char *survey_level_word(enum survey_level level);
 
 /* The subjects, in the order in which they must be called. */
-void survey_cluster(
-	struct survey *survey); /* sets is_clustered, reports, fences, cluster and packages */
+void survey_cluster(struct survey *survey); /* sets the members from is_clustered on */
 void survey_packages(struct survey *survey);
 void survey_links(struct survey *survey);
 void survey_lockd(struct survey *survey); /* sets lockd, is_guarded, can_eject and holders */

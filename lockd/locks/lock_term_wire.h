@@ -54,10 +54,9 @@ struct lock_term {
 	uint32_t incarnation;
 	uint32_t lease_ms, watchdog_ms, grain_ms; /* L, W, g of that incarnation */
 	uint32_t member_timeout_ms;		  /* it is not ejected for a shorter silence */
-	uint32_t
-		guard; /* digest of the data disks; 0: none, or an ejection from them is no proof */
-	uint32_t
-		known; /* without `guard`: that of the disks which the lock remembers all the same (S12); 0: none */
+	/* Digests of the data disks; 0: none. A term has one of the two at most. */
+	uint32_t guard;	 /* an ejection from them is a proof */
+	uint32_t known;	 /* it is not, but the lock remembers those that reserve (S12) */
 	uint64_t epoch;	 /* of the view that the node knew; 0: it serves no clusterd */
 	uint64_t wall_s; /* when it was claimed; for humans */
 	char name[LOCK_NAME_MAX + 1];

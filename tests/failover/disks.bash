@@ -63,6 +63,7 @@ could_eject() { on "$1" holdfast lock show --json db | jq -e .by_ejection >/dev/
 guards_name() { [[ $(on "$1" holdfast lock status) == */run/name* ]]; }
 status_says() { [[ $(on "$1" holdfast status) == *"$2"* ]]; }
 is_shut_out() { ! on "$1" dd if=/dev/zero of=/dev/shared/db count=1 oflag=direct; }
+revoke_ask() { on a "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock '{"op":"keep","name":"db","group":"g","wish":"revoke"}'; }
 is_excluded() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"reservation\""; }
 
 nothing_is_lost() {

@@ -893,8 +893,6 @@ mount_pin() {
 	writes b
 }
 
-revoke_ask() { on a "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock '{"op":"keep","name":"db","group":"g","wish":"revoke"}'; }
-
 # guest_add: db is an agent whose guest runs outside any control group, and does not stop
 guest_add() {
 	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/on ;; stop) [ ! -e /run/on ] ;; monitor) [ -e /run/on ] || exit 7 ;; esac' >guest

@@ -66,9 +66,10 @@ thin_disks() {
 	b_is_refused
 }
 
-@test "but its reservation proves nothing of a lost node" {
+@test "but its reservation proves nothing of a lost node, nor of a failed stop" {
 	thin_disks
 	runs_misnamed
+	[[ $(revoke_ask) == *'no reservation can keep this node'* ]]
 	nodes power off b
 	await a '.nodes[1].proof.data != null'
 	nodes is a '.nodes[1].proof.data == "watchdog"'
