@@ -291,7 +291,9 @@ static void enforcement_look(struct survey *survey, const json_t *lock, const ch
 	if (!member_is_true(lock, member_is(lock, "fate", "ours") ? "guarded" : "by_ejection"))
 		survey->is_guarded = 0;
 	if (member_is_true(lock, "guards_differ"))
-		survey_find(survey, SURVEY_DEGRADED, effect, "give every lockd the same --guard",
+		survey_find(survey, SURVEY_DEGRADED, effect,
+			    survey->cluster ? "let GUARDED_DISK lead to the same disks on all nodes"
+					    : "give every lockd the same --guard",
 			    "its holder %s guards %s", node,
 			    has_disks ? "other data disks than this node, or they have lost its key"
 				      : "no data disks that reserve");

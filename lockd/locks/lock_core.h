@@ -145,6 +145,7 @@ struct lock_guard_facts {
 	int is_ready;  /* every disk answers */
 	int is_barred; /* this node must not have them: it was ejected, or they are wrongly named */
 	int is_by_hand; /* some disks reserve, and each of those shows only a key that was set by hand */
+	int is_handed;	    /* and this boot has set it */
 	int has_session;    /* the command reaches a disk by an initiator of its own */
 	uint32_t digest;    /* as in struct lock_term */
 	uint32_t seen;	    /* the same, also if they do not reserve */

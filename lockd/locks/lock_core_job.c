@@ -250,7 +250,7 @@ static void job_sign(const struct lock_core *core, struct lock_job *job)
 }
 
 /* S12: do the same URLs lead to other disks than in the last term? Then a command would run without its data, and our guard
- * would pass for the ejection of a holder that can still write. Only an operator overrules that: by a break, or by taking the disks by hand. */
+ * would pass for the ejection of a holder that can still write. Only an operator overrules that: by a break, or by a take by hand in this boot. */
 static int is_misled(const struct lock_core *core, const struct lock_job *job)
 {
 	const struct lock_guard_facts *guard;
@@ -258,7 +258,7 @@ static int is_misled(const struct lock_core *core, const struct lock_job *job)
 	if (!core->config.is_clustered || !job->named_guard)
 		return 0;
 	guard = &core->guards[job->named_guard - 1];
-	return guard->is_ready && !guard->is_by_hand && lock_urls_mislead(guard, job->last_guard);
+	return guard->is_ready && !guard->is_handed && lock_urls_mislead(guard, job->last_guard);
 }
 
 /* A break forgets the disks only where they are in the way. */
@@ -730,12 +730,12 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 	}
 	if (job->unwanted)
 		lock_job_free(core, job);
-	else if (job->lost_in && guard_of(core, job)->is_by_hand)
+	else if (term && strcmp(said->name, job->value.name) != 0)
+		job_next_slot(core, job, out);
+	else if (job->lost_in && guard_of(core, job)->is_by_hand && !is_misled(core, job))
 		job_end(core, job, out, LOCK_DONE_APART);
 	else if (term == 0)
 		free_judge(core, job, out, 0, NULL);
-	else if (strcmp(said->name, job->value.name) != 0)
-		job_next_slot(core, job, out);
 	else if (counts_as_detached(core, job->slot, term, said))
 		detached_judge(core, job, out, peers, term, said);
 	else if (said->kind == LOCK_HELD ||

@@ -143,12 +143,14 @@ void lock_guards_sweep(struct lockd_locks *locks)
 
 void lock_guards_join(struct lockd_locks *locks)
 {
+	lock_guards_look(locks);
 	for (unsigned g = 0; g < locks->guards_count; g++) {
 		struct guard *guard = locks->guards[g].guard;
 
 		guard_step(guard, &(struct guard_event){ .kind = GUARD_EVENT_TERM,
 							 .token = guard->core.term_asked });
 		locks->guards[g].twins.read_at = (mono_t){ 0 };
+		lock_twins_look(&locks->guards[g]);
 	}
 }
 
@@ -327,6 +329,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 	told_core.seen = lock_digest(ids, urls);
 	told_core.reserving = reserving ? lock_digest(reserving, urls) : 0;
 	told_core.is_by_hand &= reserving != 0;
+	told_core.is_handed = told_core.is_by_hand && guard->file.is_by_hand;
 	told_core.digest = all_reserve ? told_core.seen : 0;
 	/* The last release has not reached every disk yet. */
 	if (guard->core.memory.is_dirty && !guard->core.memory.is_detached && !link->job)
@@ -412,6 +415,9 @@ void lock_guards_report(struct lockd_locks *locks)
 	for (unsigned g = 0; g < locks->guards_count; g++) {
 		guard_paths_log(locks->guards[g].guard, paths_tell, &locks->guards[g]);
 		guard_recall(locks->guards[g].guard);
+		if (!locks->lockd->options.cluster)
+			continue;
+		locks->guard_facts[g] = guard_look(&locks->guards[g]);
 		lock_twins_look(&locks->guards[g]);
 	}
 	if (lock_guards_ejected(locks) && heartbeat &&

@@ -23,9 +23,12 @@ struct lock_list;
 
 /* The state of lock_twin_io.c. */
 struct lock_twins {
-	uint32_t shared, found; /* bit d: disk d is no twin; it is one */
-	uint32_t passed;	/* slots of other locks, in the search for that of this one */
-	uint64_t term;		/* that a living node holds; 0: none */
+	uint32_t found, recalled; /* bit d: disk d is a twin; its file was looked for */
+	uint32_t passed;	  /* slots of other locks, in the search for that of this one */
+	uint32_t held;		  /* the digest of the disks of a living holder; 0: none */
+	int is_read;		  /* the first read of the term has ended */
+	int is_examined;	  /* since the disks came, or came back */
+	uint64_t term;		  /* whose key is missing; 0: none */
 	mono_t key_due;
 	mono_t read_at; /* MONO_NEVER: a read is under way */
 };
@@ -194,10 +197,12 @@ uint64_t lock_guard_registered(const struct guard *guard, const struct pr_facts 
 
 /* ---- lock_twin_io.c ---- */
 
-/* Once an interval. It reads the lock's term only while a disk has shown no key of another node. */
+/* In a cluster, at each join and once an interval, with fresh guard_facts. It reads the lock's term only while a disk is away, or shows no key of another node. */
 void lock_twins_look(struct lock_guard *link);
 /* RC_CONFIG if that disk of the guard is a twin; else 0. */
-int lock_twin_check(const struct lock_guard *link, unsigned disk, struct err *err);
+int lock_twin_check(struct lock_guard *link, unsigned disk, struct err *err);
+/* Is one a twin, or has it come without the key of a living holder? Then nothing should move here. */
+int lock_twin_is_suspected(const struct lock_guard *link);
 
 /* ---- lock_view_io.c ---- */
 

@@ -70,7 +70,7 @@ static json_t *unreached_make(const struct lockd_locks *locks)
 
 		for (unsigned d = 0; d < guard->units_count; d++)
 			if (!pr_io_facts(guard->units[d].io)->paths_up || guard->file.fd < 0 ||
-			    locks->guards[g].twins.found ||
+			    lock_twin_is_suspected(&locks->guards[g]) ||
 			    (!locks->guards[g].job &&
 			     pr_io_facts(guard->units[d].io)->stays_renamed))
 				json_object_set_new(names, guard->lock, json_true());
@@ -251,6 +251,7 @@ void lock_view_run(struct rpc_call *call)
 	lock_view_publish(locks);
 	lock_old_join(locks);
 	lock_guards_sweep(locks);
+	lock_guards_look(locks);
 	lock_leases_tell(locks, clock_now());
 	cluster->has_called = 0;
 	cluster->was_wanted = is_wanted(locks);

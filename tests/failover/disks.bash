@@ -70,3 +70,19 @@ nothing_is_lost() {
 	sort acknowledged >promised
 	[ -z "$(on "$1" sort /run/db/rows | comm -13 - promised)" ]
 }
+
+# ---- where /run/name leads to one of two disks ----
+
+two_disks() { cluster 2 --packages --shared db --shared other --watchdog 5 --set 'MEMBER_TIMEOUT 5s'; }
+
+# named DISK-OF-A DISK-OF-B [SED]: with that further change of the cluster file
+named() {
+	on a ln -s "shared/$1" /run/name
+	on b ln -s "shared/$2" /run/name
+	sed "/GUARDED_DISK other/d; s|/dev/shared/db|/run/name|; ${3:-}" "$NODES/cluster.conf" >new.conf
+	must a apply "\"text\":$(jq -Rs . new.conf)"
+	eventually guards_name a
+	eventually guards_name b
+}
+
+lock_is_refused() { [[ $(on "$1" holdfast lock run --wait 5 db -- true 2>&1) == *"$2"* ]]; }

@@ -6,20 +6,6 @@
 bats_require_minimum_version 1.5.0
 load disks
 
-two_disks() { cluster 2 --packages --shared db --shared other --watchdog 5 --set 'MEMBER_TIMEOUT 5s'; }
-
-apply() { must a apply "\"text\":$(jq -Rs . new.conf)"; }
-
-# named DISK-OF-A DISK-OF-B [SED]: with that further change of the cluster file
-named() {
-	on a ln -s "shared/$1" /run/name
-	on b ln -s "shared/$2" /run/name
-	sed "/GUARDED_DISK other/d; s|/dev/shared/db|/run/name|; ${3:-}" "$NODES/cluster.conf" >new.conf
-	apply
-	eventually guards_name a
-	eventually guards_name b
-}
-
 runs_misnamed() {
 	named db other "$@"
 	SOURCE=/run/name db_add
@@ -84,8 +70,12 @@ thin_disks() {
 	on b ln -s shared/db /run/name
 	members a b
 	eventually on b holdfast lock run --wait 5 db -- true
-	run ! on a holdfast lock run db -- true
-	[[ $output == *'lead to other disks here'* ]]
+	# Nor does it forget the disks of that start.
+	nodes power off a
+	is_excluded b a
+	nodes power on a
+	on a ln -s shared/other /run/name
+	eventually lock_is_refused a 'lead to other disks here'
 }
 
 @test "the disks of break-glass are believed, also beside one that cannot reserve" {
@@ -106,18 +96,17 @@ thin_disks() {
 	story_is 'a starts,a starts'
 }
 
-@test "a twin gets no package, and proves nothing" {
+@test "a key by hand of an earlier boot overrules nothing, and proves nothing" {
 	two_disks
-	nodes room tgtadm --lld iscsi --tid 252 --mode logicalunit --op update --lun 3 --params 'scsi_id=IET     00fc0002,scsi_sn=beaf2522'
-	named db other
-	SOURCE=/run/name db_add
-	runs_on a
-	eventually status_says b 'another disk with the same identifier'
-	eventually db_says a '.nodes[1].lacks == "disk"'
-	run ! on a holdfast package move db b
+	runs_misnamed
+	on b lockd --by-hand take db
+	nodes power off b
+	nodes power on b
+	on b ln -s shared/other /run/name
+	await b '.members == ["a", "b"] and .lost == []'
+	eventually says_other_disks b
 	nodes power off a
+	b_is_refused
 	await b '.nodes[0].proof.data != null'
 	nodes is b '.nodes[0].proof.data == "watchdog"'
-	run ! on b holdfast lock run db -- true
-	story_is 'a starts'
 }
