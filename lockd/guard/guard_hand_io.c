@@ -5,6 +5,7 @@
 #include "lockd/guard/guard_hand_io.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "host/clock.h"
 #include "host/nexus.h"
@@ -142,11 +143,25 @@ static void former_found(const struct guard_former *former, void *context)
 	}
 }
 
+/* S12 */
+static int twins_check(const struct guard *guard, struct err *err)
+{
+	char path[PATH_MAX];
+
+	for (unsigned d = 0; d < guard->units_count; d++) {
+		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
+
+		if (access(guard_twin_path(guard->lockd, facts->id, path), F_OK) == 0)
+			return guard_twin_explain(facts->name, path, err);
+	}
+	return 0;
+}
+
 static int take_do(struct guard *guard, uint64_t key, struct err *err)
 {
 	struct guard_memory before;
 
-	if (guard_formers_each(guard->lockd, former_found, guard, err))
+	if (twins_check(guard, err) || guard_formers_each(guard->lockd, former_found, guard, err))
 		return err->rc;
 	*err = hand.err;
 	if (err->rc || release_finish(guard, err))

@@ -688,7 +688,7 @@ static void detached_judge(struct lock_core *core, struct lock_job *job, struct 
 	detached.kind = LOCK_DETACHED;
 	said = &detached;
 	if (job->lost_in) {
-		job_end(core, job, out, LOCK_DONE_APART);
+		job_end(core, job, out, is_misled(core, job) ? LOCK_DONE_REFUSED : LOCK_DONE_APART);
 	} else if (job->is_package && (!is_lost || guard_of(core, job)->digest)) {
 		holder_judge(core, job, peers, term, said);
 		if (said->node == core->config.node)

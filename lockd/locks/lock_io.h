@@ -23,12 +23,13 @@ struct lock_list;
 
 /* The state of lock_twin_io.c. */
 struct lock_twins {
-	uint32_t found, recalled; /* bit d: disk d is a twin; its file was looked for */
-	uint32_t passed;	  /* slots of other locks, in the search for that of this one */
-	uint32_t held;		  /* the digest of the disks of a living holder; 0: none */
-	int is_read;		  /* the first read of the term has ended */
-	int is_examined;	  /* since the disks came, or came back */
-	uint64_t term;		  /* whose key is missing; 0: none */
+	uint32_t found;		   /* bit d: disk d is a twin */
+	uint32_t recalled, marked; /* its file was looked for; it was there, or was made */
+	uint32_t passed;	   /* slots of other locks, in the search for that of this one */
+	uint32_t held;		   /* the digest of the disks of a living holder; 0: none */
+	int is_read;		   /* the first read of the term has ended */
+	int is_examined;	   /* since the disks came, or came back */
+	uint64_t term;		   /* whose key is missing; 0: none */
 	mono_t key_due;
 	mono_t read_at; /* MONO_NEVER: a read is under way */
 };

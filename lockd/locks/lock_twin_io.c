@@ -12,7 +12,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -45,34 +44,38 @@ static uint32_t disks_in_doubt(const struct lock_guard *link)
 
 static const char *mark_path(const struct lock_guard *link, unsigned disk, char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%s/lockd-twin-%08x", link->locks->lockd->options.state_dir,
-		 (unsigned)guard_disk_hash(pr_io_facts(link->guard->units[disk].io)->id));
-	return path;
+	return guard_twin_path(link->locks->lockd, pr_io_facts(link->guard->units[disk].io)->id,
+			       path);
 }
 
+static int mark_write(const char *path, int is_twin)
+{
+	int fd;
+
+	if (!is_twin)
+		return unlink(path) && errno != ENOENT ? -1 : 0;
+	fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	return fd < 0 ? -1 : close(fd);
+}
+
+/* What fails is told once, and tried again at each call. */
 static void found_set(struct lock_guard *link, uint32_t found)
 {
+	struct lock_twins *twins = &link->twins;
 	char path[PATH_MAX];
 
 	for (unsigned d = 0; d < link->guard->units_count; d++) {
-		if (!((found ^ link->twins.found) >> d & 1))
-			continue;
-		mark_path(link, d, path);
-		if (found >> d & 1) {
-			const int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
-					    0600);
+		const uint32_t bit = UINT32_C(1) << d;
 
-			if (fd < 0)
-				daemon_log(DAEMON_WARN,
-					   "%s: %s; the next lockd may trust a wrong disk", path,
-					   strerror(errno));
-			else
-				close(fd);
-		} else {
-			unlink(path);
-		}
+		if (!((found ^ twins->marked) & bit))
+			continue;
+		if (mark_write(mark_path(link, d, path), (found & bit) != 0) == 0)
+			twins->marked ^= bit;
+		else if ((found ^ twins->found) & bit)
+			daemon_log(DAEMON_WARN, "%s: %s; the next lockd may misjudge a data disk",
+				   path, strerror(errno));
 	}
-	link->twins.found = found;
+	twins->found = found;
 }
 
 int lock_twin_check(struct lock_guard *link, unsigned disk, struct err *err)
@@ -85,18 +88,12 @@ int lock_twin_check(struct lock_guard *link, unsigned disk, struct err *err)
 	    !(link->twins.recalled & bit)) {
 		link->twins.recalled |= bit;
 		if (access(mark_path(link, disk, path), F_OK) == 0)
-			link->twins.found |= bit;
+			link->twins.marked |= bit;
+		link->twins.found |= link->twins.marked & bit;
 	}
-	if (!(link->twins.found & bit))
-		return 0;
-	err_set(err, RC_CONFIG, NULL,
-		"%s: has lacked the key of a living holder, so it may be another disk with the "
-		"same identifier",
-		facts->name);
-	snprintf(err->next, sizeof err->next,
-		 "when it is the right one, remove %.100s and restart lockd",
-		 mark_path(link, disk, path));
-	return err->rc;
+	return link->twins.found & bit
+		       ? guard_twin_explain(facts->name, mark_path(link, disk, path), err)
+		       : 0;
 }
 
 /* ---- steps 2 and 3 ---- */
@@ -113,6 +110,20 @@ static int64_t key_due_ms(const struct lock_guard *link)
 
 	return (int64_t)config->patience_ms + config->drain_ms +
 	       link->locks->core.config.member_timeout_ms;
+}
+
+/* A detached package keeps its key too. */
+static int has_living_holder(const struct lock_guard *link, uint32_t slot, uint64_t term,
+			     const struct lock_term *said)
+{
+	const struct lockd_locks *locks = link->locks;
+	struct lock_term held = *said;
+
+	held.kind = LOCK_HELD;
+	return (said->kind == LOCK_HELD || said->kind == LOCK_DETACHED) &&
+	       said->node != locks->lockd->options.node &&
+	       lock_core_verdict(&locks->core, locks->peers, facts_of(link), slot, term, &held)
+			       .fate == LOCK_FATE_ALIVE;
 }
 
 static void term_read(uint64_t slot, const struct lock_slot_answer *answer, void *context)
@@ -132,13 +143,10 @@ static void term_read(uint64_t slot, const struct lock_slot_answer *answer, void
 	twins->read_at = mono_add_ms(now, READ_EVERY_MS);
 	twins->is_read = 1;
 	twins->held = 0;
-	if (said && said->kind == LOCK_HELD &&
-	    lock_core_verdict(&locks->core, locks->peers, facts_of(link), (uint32_t)slot,
-			      answer->term, said)
-			    .fate == LOCK_FATE_ALIVE)
+	if (said && has_living_holder(link, (uint32_t)slot, answer->term, said))
 		twins->held = lock_term_disks(said);
 	twins->is_examined |= answer->rc == 0 && facts_of(link)->is_ready && !twins->held;
-	if (!twins->held || !facts_of(link)->is_ready || !lacks_key(link) ||
+	if (!said || said->kind != LOCK_HELD || !facts_of(link)->is_ready || !lacks_key(link) ||
 	    lock_holder_state(&locks->core, said, locks->peers) != LOCK_PEER_ALIVE) {
 		twins->term = 0;
 	} else if (twins->term != answer->term) {

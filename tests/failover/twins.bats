@@ -28,6 +28,8 @@ twins() {
 	nodes kill b lockd
 	nodes start b lockd
 	eventually status_says b 'another disk with the same identifier'
+	eventually lock_is_refused b 'the same identifier'
+	[[ $(on b lockd --by-hand take db 2>&1) == *'the same identifier'* ]]
 	story_is 'a starts'
 	on b sh -c 'ln -sfn shared/db /run/name; rm /var/lib/holdfast/lockd-twin-*'
 	nodes restart b lockd
@@ -46,14 +48,29 @@ twins() {
 	eventually has_found b
 }
 
-@test "no package fails back to a node that boots with a twin" {
+leaves_its_primary() {
 	twins db db
 	SOURCE=/run/name db_add 'failback_policy automatic'
 	runs_on a
 	nodes power off a
 	runs_on b
-	nodes power on a
-	on a ln -s shared/other /run/name
+}
+
+boots_with_twin() { nodes power on a && on a ln -s shared/other /run/name; }
+
+@test "no package fails back to a node that boots with a twin" {
+	leaves_its_primary
+	boots_with_twin
+	eventually has_found a
+	story_is 'a starts,b starts'
+}
+
+@test "nor one that was detached then" {
+	leaves_its_primary
+	on b holdfast package detach
+	boots_with_twin
+	await a '.quorate and .unreached == {db: true}'
+	on b holdfast package attach
 	eventually has_found a
 	story_is 'a starts,b starts'
 }

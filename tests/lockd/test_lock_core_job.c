@@ -650,6 +650,17 @@ static void revoked_term_owes_its_own_ejection(void **state)
 	assert_int_equal(job->value.guard, guard.digest);
 }
 
+static void other_disks_prove_nothing_of_a_detached_copy(void **state)
+{
+	struct lock_term *said = lost_with_other_disks();
+
+	(void)state;
+	said->kind = LOCK_DETACHED;
+	job->lost_in = core.view.epoch;
+	lock_job_judge(&core, job, &out, peers, TERM, said);
+	assert_int_equal(out.actions[0].result, LOCK_DONE_REFUSED);
+}
+
 static void break_forgets_only_disks_that_are_in_the_way(void **state)
 {
 	(void)state;
@@ -849,6 +860,7 @@ int main(void)
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
 		cmocka_unit_test(ejection_that_is_still_owed_needs_another_proof),
 		cmocka_unit_test(revoked_term_owes_its_own_ejection),
+		cmocka_unit_test(other_disks_prove_nothing_of_a_detached_copy),
 		cmocka_unit_test(break_forgets_only_disks_that_are_in_the_way),
 		cmocka_unit_test(detach_succeeds_only_when_it_is_written),
 		cmocka_unit_test(failed_attach_leaves_the_lock_detached),

@@ -8,6 +8,9 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -38,9 +41,16 @@ const struct pr_facts *pr_io_facts(const struct pr_io *io)
 	return (const void *)io;
 }
 
-uint32_t guard_disk_hash(const char *id)
+const char *guard_twin_path(const struct lockd *of, const char *id, char path[PATH_MAX])
 {
-	return (uint32_t)id[0];
+	(void)id;
+	snprintf(path, PATH_MAX, "%s/twin", of->options.state_dir);
+	return path;
+}
+
+int guard_twin_explain(const char *disk, const char *path, struct err *err)
+{
+	return err_set(err, RC_CONFIG, path, "%s", disk);
 }
 
 uint64_t lock_guard_registered(const struct guard *guard, const struct pr_facts *facts)
@@ -151,9 +161,39 @@ static void only_a_take_by_hand_of_this_boot_vouches(void **state)
 	assert_false(is_twin_after(1));
 }
 
+static void a_disk_that_comes_back_is_examined_again(void **state)
+{
+	(void)state;
+	disks[1].keys[0] = HOLDERS_KEY;
+	assert_false(is_twin_after(1));
+	locks.guard_facts[0].is_ready = 0;
+	assert_false(is_twin_after(1));
+	locks.guard_facts[0].is_ready = 1;
+	disks[1].keys[0] = 0;
+	assert_true(lock_twin_is_suspected(&db));
+}
+
+static void the_mark_is_made_when_it_can_be_and_goes_with_the_doubt(void **state)
+{
+	static char folder[] = "/tmp/holdfast-test-XXXXXX";
+
+	(void)state;
+	assert_true(is_twin_after(2 * PATIENCE_S));
+	lockd.options.state_dir = mkdtemp(folder);
+	assert_true(is_twin_after(1));
+	assert_int_equal(rmdir(folder), -1);
+	disks[1].keys[0] = HOLDERS_KEY;
+	assert_false(is_twin_after(1));
+	assert_int_equal(rmdir(folder), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(a_disk_that_comes_back_is_examined_again, begin,
+						end),
+		cmocka_unit_test_setup_teardown(
+			the_mark_is_made_when_it_can_be_and_goes_with_the_doubt, begin, end),
 		cmocka_unit_test_setup_teardown(a_twin_is_found_when_the_take_is_over, begin, end),
 		cmocka_unit_test_setup_teardown(a_silent_holder_shows_nothing, begin, end),
 		cmocka_unit_test_setup_teardown(only_a_take_by_hand_of_this_boot_vouches, begin,
