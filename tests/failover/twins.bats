@@ -67,7 +67,8 @@ boots_with_twin() { nodes power on a && on a ln -s shared/other /run/name; }
 
 @test "nor one that was detached then" {
 	leaves_its_primary
-	on b holdfast package detach
+	must b package-detach
+	eventually db_says b '.state == "detached"'
 	boots_with_twin
 	await a '.quorate and .unreached == {db: true}'
 	on b holdfast package attach
