@@ -478,6 +478,7 @@ static const struct row rows[] = {
 	  .defaults = { 1, 1 } },
 	{ "EVENT_PROGRAM", set_path, OF_WHOLE(event_program) },
 	{ "GUARDED_DISK", set_guard, .repeats = 1 },
+	{ "GUARDED_DISK_TRUST_ID", set_choice, OF_WHOLE(trusts_ids), CHOICES("no", "yes") },
 
 	{ "NODE_NAME", set_node, .repeats = 1 },
 	{ "NODE_ID", set_number, OF_NODE(given_id), .least = 1, .most = CLUSTER_NODES_MAX },

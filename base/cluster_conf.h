@@ -129,6 +129,7 @@ struct cluster_conf {
 	enum cluster_policy policy;
 	int watchdog_proves;				  /* WATCHDOG_PROOF */
 	int powers_on;					  /* POWER_ON_AFTER_FENCE */
+	int trusts_ids;					  /* GUARDED_DISK_TRUST_ID */
 	const char *event_program;			  /* EVENT_PROGRAM */
 	uint16_t node_set;				  /* node n is bit n - 1 */
 	struct cluster_node nodes[CLUSTER_NODES_MAX + 1]; /* by NODE_ID, from 1 */

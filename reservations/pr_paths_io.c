@@ -33,7 +33,7 @@ struct path {
 	char member[MULTIPATH_PATH_BYTES]; /* the url, where a map has told it */
 	struct disk_opening *opening;
 	struct disk *disk;
-	mono_t open_at;
+	mono_t open_at, probed_at;
 	unsigned pending; /* requests that have not ended */
 	unsigned attentions;
 	unsigned long errors; /* device_errors() at the last probe */
@@ -108,6 +108,7 @@ static void path_probe(struct path *path)
 	};
 
 	request.bytes = pr_in_encode(PR_READ_KEYS, request.cdb);
+	path->probed_at = clock_now();
 	path->is_probing = path_submit(path, &request) == 0;
 }
 
@@ -124,8 +125,9 @@ static void path_heard(struct path *path, int reserves)
 	path_becomes(path, reserves || !facts->reserves);
 }
 
-static void keys_note(struct pr_facts *facts, const struct disk_answer *answer)
+static void keys_note(const struct path *path, const struct disk_answer *answer)
 {
+	struct pr_facts *facts = &path->paths->facts;
 	struct pr_keys keys;
 	struct err ignored;
 
@@ -133,6 +135,7 @@ static void keys_note(struct pr_facts *facts, const struct disk_answer *answer)
 		keys.count = 0;
 	facts->keys_count = keys.count < PR_FACTS_KEYS_MAX ? keys.count : PR_FACTS_KEYS_MAX;
 	memcpy(facts->keys, keys.key, facts->keys_count * sizeof keys.key[0]);
+	facts->keys_at = path->probed_at;
 }
 
 static void probe_answered(struct path *path, const struct disk_answer *answer)
@@ -142,7 +145,7 @@ static void probe_answered(struct path *path, const struct disk_answer *answer)
 
 	pr_reply_in(answer->status, answer->sense, answer->sense_bytes, &reply);
 	if (reply.meaning == PR_MEANS_GOOD)
-		keys_note(&path->paths->facts, answer);
+		keys_note(path, answer);
 	if (reply.meaning == PR_MEANS_GOOD || pr_meaning_is_unsupported(reply.meaning)) {
 		path_heard(path, reply.meaning == PR_MEANS_GOOD);
 	} else if (reply.meaning == PR_MEANS_ATTENTION && path->attentions++ < PR_REPEATS_MAX) {

@@ -46,6 +46,7 @@ struct pr_facts {
 		awaits_by; /* the URL of a path with disk_facts.can_await, if possible one that is up; NULL: none */
 	uint64_t keys[PR_FACTS_KEYS_MAX]; /* the first registrations that the last probe read */
 	unsigned keys_count;
+	mono_t keys_at;	    /* when that probe began */
 	struct err problem; /* of a path that is down; rc 0: none is known */
 };
 

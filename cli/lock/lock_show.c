@@ -34,6 +34,8 @@ static void lock_lines(struct output *out, const json_t *lock)
 	if (member_is_true(lock, "guards_differ"))
 		output_line(out, STYLE_WARN,
 			    "  data disks differ between the holder and this node");
+	if (member_is_true(lock, "keyless"))
+		output_line(out, STYLE_WARN, "  a data disk of this node lacks the lock's key");
 	output_line(out, STYLE_PLAIN, "  waiting    %lld on this node",
 		    member_number(lock, "waiters"));
 	output_line(out, STYLE_FAINT, "  slot       %lld on the disks",

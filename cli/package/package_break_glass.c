@@ -25,9 +25,13 @@
 #include "host/trust.h"
 #include "lockd/client/commands_io.h"
 
+static int trusts_ids;
+
 const struct option_row package_break_glass_options[] = {
 	{ "yes", 'y', NULL, "take the risk, and cut power, without asking; it vouches for nothing",
 	  .flag = &cli_given.yes },
+	{ "trust-id", 0, NULL, "you vouch for guarded disks that show no key of the package",
+	  .flag = &trusts_ids },
 	{ .rows = change_options },
 	{ 0 },
 };
@@ -531,9 +535,11 @@ static int recorded_start(struct admin *admin, nodes_t silent, nodes_t vouched, 
 
 static int glass_break(struct admin *admin)
 {
-	struct keeper_order order = {
-		.wanted = COPY_RUNNING, .proven = PROVEN_ALL, .stop_by = MONO_NEVER, .is_by_hand = 1
-	};
+	struct keeper_order order = { .wanted = COPY_RUNNING,
+				      .proven = PROVEN_ALL,
+				      .stop_by = MONO_NEVER,
+				      .is_by_hand = 1,
+				      .trusts_ids = trusts_ids };
 	const char *name = admin->cli->args[0];
 	struct keeper_report report;
 	char text[PACKAGE_TEXT_MAX];

@@ -302,7 +302,7 @@ static void enforcement_look(struct survey *survey, const json_t *lock, const ch
 			    "it is not known yet whether the disks enforce it",
 			    "holdfast status --watch",
 			    "its holder %s is new, and its key has not been read yet", node);
-	else if (lacks_key)
+	else if (lacks_key && !member_is_true(lock, "keyless"))
 		survey_find(survey, SURVEY_DEGRADED, effect,
 			    "if it stays so while that node runs, check that --guard names no copy "
 			    "of the disks",
@@ -343,6 +343,22 @@ static void given_up_look(struct survey *survey, const json_t *lock)
 			    ? next
 			    : "holdfast lock break NAMES",
 		    "a takeover was given up");
+}
+
+static void keyless_look(struct survey *survey, const json_t *lock)
+{
+	const int is_held = member_is(lock, "state", "held");
+
+	if (!is_held)
+		survey_part(survey, "lock", member_text(lock, "name"), member_text(lock, "state"),
+			    "by %s", member_text(lock, "node_name"));
+	survey_find(
+		survey, SURVEY_DEGRADED, "this node is refused the lock",
+		is_held ? "let GUARDED_DISK lead to the same disks on all nodes"
+			: "if GUARDED_DISK leads to the right disks on every node: holdfast lock "
+			  "break NAMES",
+		"a data disk lacks its key: that is a copy with the same identifier, or its target "
+		"has lost the keys");
 }
 
 static int lock_has_row(const struct survey *survey, const char *name)
@@ -389,6 +405,8 @@ static void locks_look(struct survey *survey)
 
 		if (member_is_true(lock, "given_up"))
 			given_up_look(survey, lock);
+		if (member_is_true(lock, "keyless") && !is_just_taken(lock))
+			keyless_look(survey, lock);
 		if (!member_is(lock, "state", "held"))
 			continue;
 		lock_look(survey, lock);

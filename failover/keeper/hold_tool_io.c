@@ -46,7 +46,7 @@ static int tool_spawn(struct hold_tool *tool, const struct keeper *keeper, const
 		      int folder, struct err *err)
 {
 	const char *name = keeper->package->name;
-	const char *argv[CLUSTER_GUARDS_MAX + 5] = { program, "--by-hand", tool->deed, name };
+	const char *argv[CLUSTER_GUARDS_MAX + 6] = { program, "--by-hand", tool->deed, name };
 	struct epoll_event readable = { .events = EPOLLIN };
 	const struct cluster_conf *conf = keeper->conf;
 	int pair[2], error;
@@ -56,7 +56,11 @@ static int tool_spawn(struct hold_tool *tool, const struct keeper *keeper, const
 		argv[1] = "--free";
 		argv[2 + hold_tool_devices(keeper, argv + 2)] = NULL;
 	} else {
-		for (unsigned g = 0, words = 4; g < conf->guards_count; g++)
+		unsigned words = 4;
+
+		if (keeper->order.trusts_ids)
+			argv[words++] = "--trust-id";
+		for (unsigned g = 0; g < conf->guards_count; g++)
 			if (strcmp(conf->guards[g].lock, name) == 0)
 				argv[words++] = conf->guards[g].url;
 	}

@@ -90,6 +90,7 @@ int lockd_cluster_read(struct lockd_options *options, struct err *err)
 			 conf->guards[g].lock);
 		options->guards[g].url = conf->guards[g].url;
 	}
+	options->trusts_ids |= conf->trusts_ids;
 	times_take(options, conf);
 	cluster_file_path(state_dir, CLUSTER_FILE_APPLIED);
 	snprintf(run_dir, sizeof run_dir, "%s", options->socket);
@@ -106,7 +107,7 @@ static int is_same(const struct cluster_conf *a, const struct cluster_conf *b)
 {
 	return a->member_ms == b->member_ms && a->drain_ms == b->drain_ms &&
 	       a->drift_ppm == b->drift_ppm && !a->watchdog_ms == !b->watchdog_ms &&
-	       cluster_guards_same(a, b, NULL);
+	       a->trusts_ids == b->trusts_ids && cluster_guards_same(a, b, NULL);
 }
 
 static int may_commands_stay(struct lockd *lockd, const struct cluster_file *next)

@@ -58,6 +58,7 @@ struct lockd_options {
 	unsigned expiry;   /* enum lockd_expiry */
 	unsigned watchdog; /* 0: --watchdog off */
 	unsigned nexus;
+	int trusts_ids;	     /* a data disk needs no key to prove which it is */
 	unsigned priority;   /* SCHED_RR; 0: none */
 	int cluster;	     /* --cluster: lockd_cluster_io.h completes the options */
 	int frees;	     /* --free: serve nothing, the arguments are devices */

@@ -5,7 +5,6 @@
 #include "lockd/guard/guard_hand_io.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "host/clock.h"
 #include "host/nexus.h"
@@ -143,16 +142,18 @@ static void former_found(const struct guard_former *former, void *context)
 	}
 }
 
-/* S12 */
-static int twins_check(const struct guard *guard, struct err *err)
+/* S12: without the lock disk nobody knows how old a key may be, or whether there ever was one. */
+static int keys_check(const struct guard *guard, struct err *err)
 {
-	char path[PATH_MAX];
-
 	for (unsigned d = 0; d < guard->units_count; d++) {
 		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
 
-		if (access(guard_twin_path(guard->lockd, facts->id, path), F_OK) == 0)
-			return guard_twin_explain(facts->name, path, err);
+		if (guard_key_is_proof(guard, facts) && !guard_key_shows(guard, facts))
+			return err_set(err, RC_STATE,
+				       "if it is the right disk on every node, add --trust-id",
+				       "%s: shows no key of lock %s: it is new, or a copy, or its "
+				       "target has lost the keys",
+				       facts->name, guard->lock);
 	}
 	return 0;
 }
@@ -161,12 +162,15 @@ static int take_do(struct guard *guard, uint64_t key, struct err *err)
 {
 	struct guard_memory before;
 
-	if (twins_check(guard, err) || guard_formers_each(guard->lockd, former_found, guard, err))
+	if (guard_formers_each(guard->lockd, former_found, guard, err))
 		return err->rc;
 	*err = hand.err;
 	if (err->rc || release_finish(guard, err))
 		return err->rc;
 	before = guard->core.memory;
+	/* A machine that was ejected, or is dirty, hears of that instead. */
+	if (!before.is_ejected && !before.is_dirty && keys_check(guard, err))
+		return err->rc;
 	if (disks_take(guard, key, err) || before.is_dirty)
 		return err->rc;
 	guard->file.is_by_hand = 1;

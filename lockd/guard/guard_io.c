@@ -41,6 +41,21 @@ uint32_t guard_key_cluster(const struct guard *guard)
 	return half ? half : 1;
 }
 
+int guard_key_shows(const struct guard *guard, const struct pr_facts *facts)
+{
+	for (unsigned i = 0; i < facts->keys_count; i++)
+		if (pr_key_cluster(facts->keys[i]) == guard_key_cluster(guard))
+			return 1;
+	return 0;
+}
+
+int guard_key_is_proof(const struct guard *guard, const struct pr_facts *facts)
+{
+	const struct lockd_options *options = &guard->lockd->options;
+
+	return options->cluster && !options->trusts_ids && facts->reserves == 1;
+}
+
 /* ---- actions ---- */
 
 static void await_done(struct disk *disk, const struct err *err, void *context)

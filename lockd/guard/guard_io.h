@@ -68,6 +68,12 @@ void guard_recall(struct guard *guard);
 /* The upper half of every key of this lock: the cluster's id, mixed with the lock's name. Not 0. */
 uint32_t guard_key_cluster(const struct guard *guard);
 
+/* Did the last probe of that disk show a key of this lock? */
+int guard_key_shows(const struct guard *guard, const struct pr_facts *facts);
+
+/* S12: must a key prove which disk that is? Only in a cluster does one always stay. */
+int guard_key_is_proof(const struct guard *guard, const struct pr_facts *facts);
+
 void guard_close(struct guard *guard);
 
 #endif

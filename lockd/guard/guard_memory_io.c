@@ -39,25 +39,6 @@ uint32_t guard_disk_hash(const char *id)
 	return crc32c(id, strlen(id)) | 1;
 }
 
-const char *guard_twin_path(const struct lockd *lockd, const char *id, char path[PATH_MAX])
-{
-	snprintf(path, PATH_MAX, "%s/lockd-twin-%08" PRIx32, lockd->options.state_dir,
-		 guard_disk_hash(id));
-	return path;
-}
-
-int guard_twin_explain(const char *disk, const char *path, struct err *err)
-{
-	char next[sizeof err->next];
-
-	snprintf(next, sizeof next, "when it is the right one, remove %.100s and restart lockd",
-		 path);
-	return err_set(err, RC_CONFIG, next,
-		       "%s: has lacked the key of a living holder, so it may be another disk with "
-		       "the same identifier",
-		       disk);
-}
-
 static void memory_out(uint8_t bytes[FILE_BYTES], const struct guard_file *file,
 		       const struct guard_memory *memory)
 {

@@ -2,7 +2,7 @@
  *
  * guard_memory_io.h - keeps a struct guard_memory for the next lockd of this boot (S10).
  *
- * Callers: guard_io.c, guard_hand_io.c, lock_guard_io.c and lock_twin_io.c.
+ * Callers: guard_io.c, guard_hand_io.c and lock_guard_io.c.
  *
  * Each guarded lock has one small file in lockd's run directory. The file
  * names its boot, and says nothing to a later one. It is made at the start and then overwritten in place, so a full
@@ -13,8 +13,6 @@
  */
 #ifndef HOLDFAST_GUARD_MEMORY_IO_H
 #define HOLDFAST_GUARD_MEMORY_IO_H
-
-#include <limits.h>
 
 #include "lockd/daemon/lockd.h"
 #include "lockd/guard/guard_core.h"
@@ -40,12 +38,6 @@ int guard_memory_read(struct guard_file *file, struct guard_memory *memory);
 
 /* Of a disk's identifier. Not 0. */
 uint32_t guard_disk_hash(const char *id);
-
-/* The file that marks the disk with this identifier as a twin (lockd/locks/lock_twin_io.c). Returns `path`. */
-const char *guard_twin_path(const struct lockd *lockd, const char *id, char path[PATH_MAX]);
-
-/* The refusal of that disk. Returns RC_CONFIG. */
-int guard_twin_explain(const char *disk, const char *path, struct err *err);
 
 /* A guard of this boot that was ejected, or that is dirty and has no other lockd which could find out. */
 struct guard_former {

@@ -155,10 +155,15 @@ struct lock_guard_facts {
 	int keeps_key; /* a package has gone on without the lock, and keeps its key in our next term */
 	uint64_t key;		      /* the last one of this node */
 	const struct lock_keys *keys; /* for each disk */
+	uint32_t keyed;		      /* bit d: a key must prove which disk d is */
+	mono_t keys_at;		      /* the keys of those were read no earlier */
 };
 
 /* S12: is `digest` that of our URLs, and of other disks than they lead to here? */
 int lock_urls_mislead(const struct lock_guard_facts *guard, uint32_t digest);
+
+/* S12: do the identifiers fit, and does a disk lack the key that a term with this digest and key_from asks of it? */
+int lock_key_lacks(const struct lock_guard_facts *guard, uint32_t digest, uint16_t key_from);
 
 /* ---- the core ---- */
 
@@ -274,6 +279,7 @@ enum lock_result {
 	LOCK_DONE_FREE,	     /* BREAK: nobody holds it; with a victim: another node does */
 	LOCK_DONE_REFUSED,   /* BREAK: its holder lives; with a victim: that guards other disks */
 	LOCK_DONE_ELSEWHERE, /* its URLs lead to other data disks here than in its last term */
+	LOCK_DONE_KEYLESS,   /* one of its data disks lacks its key here */
 	LOCK_DONE_CONFIRM,   /* BREAK: cannot be proven; ask the operator; holder */
 	LOCK_DONE_UNKNOWN,   /* BREAK: disks do not answer; rc */
 	LOCK_DONE_EXCLUDED,  /* with lost_in: the victim can write no more */
@@ -327,12 +333,14 @@ struct lock_job {
 	uint32_t id;
 	uint64_t order;
 	int is_break, is_package;
-	unsigned named_guard; /* as `guard`, but also for a break, which takes no disks */
-	uint32_t last_guard;  /* the digest in the last term */
+	unsigned named_guard;	/* as `guard`, but also for a break, which takes no disks */
+	uint32_t last_guard;	/* the digest in the last term */
+	uint16_t last_key_from; /* of the last term */
 	unsigned guard;
 	uint16_t victim;
 	uint64_t lost_in;
 	uint64_t epoch_least; /* it claims nothing before this view is known */
+	int is_first_key;     /* key_from of its term names a key that it has yet to set */
 	int is_orderly;	      /* as in its LOCK_EVENT_UNLOCK */
 	int is_fenced;	      /* a fence agent has taken its term */
 	int is_unsettled; /* writes to the data disks may be under way that no guard has ended */

@@ -306,12 +306,6 @@ static int has_same_disks(const struct lock_guard_facts *guard, const struct loc
 	return lock_disks_same(said->guard, guard->digest);
 }
 
-int lock_urls_mislead(const struct lock_guard_facts *guard, uint32_t digest)
-{
-	return lock_urls_same(digest, guard->seen) && !lock_disks_same(digest, guard->seen) &&
-	       !lock_disks_same(digest, guard->reserving);
-}
-
 uint16_t lock_key_term(uint64_t term)
 {
 	return (uint16_t)term ? (uint16_t)term : UINT16_MAX;

@@ -25,9 +25,7 @@ static int has_term(const struct lock_job *job)
 static const struct lock_guard_facts *guard_of(const struct lock_core *core,
 					       const struct lock_job *job)
 {
-	static const struct lock_guard_facts none = { .is_ready = 1 };
-
-	return job->guard ? &core->guards[job->guard - 1] : &none;
+	return lock_guard_facts(core, job->guard);
 }
 
 static int runs_detached(const struct lock_core *core, const char *name)
@@ -249,26 +247,6 @@ static void job_sign(const struct lock_core *core, struct lock_job *job)
 		job->value.epoch = core->view.epoch;
 }
 
-/* S12: do the same URLs lead to other disks than in the last term? Then a command would run without its data, and our guard
- * would pass for the ejection of a holder that can still write. Only an operator overrules that: by a break, or by a take by hand in this boot. */
-static int is_misled(const struct lock_core *core, const struct lock_job *job)
-{
-	const struct lock_guard_facts *guard;
-
-	if (!core->config.is_clustered || !job->named_guard)
-		return 0;
-	guard = &core->guards[job->named_guard - 1];
-	return guard->is_ready && !guard->is_handed && lock_urls_mislead(guard, job->last_guard);
-}
-
-/* A break forgets the disks only where they are in the way. */
-static uint32_t disks_known(const struct lock_core *core, const struct lock_job *job)
-{
-	if (job->is_break)
-		return is_misled(core, job) ? 0 : job->last_guard;
-	return guard_of(core, job)->digest ? 0 : guard_of(core, job)->reserving;
-}
-
 /* Claim `term` for the job, or try later if something is in the way. */
 static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		      uint64_t term)
@@ -301,15 +279,15 @@ static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_
 		lock_job_seek(core, job, core->config.poll_ms);
 		return;
 	}
-	if (!job->is_break && is_misled(core, job)) {
-		job_end(core, job, out, job->lost_in ? LOCK_DONE_REFUSED : LOCK_DONE_ELSEWHERE);
+	if (!job->is_break && lock_job_is_misled(core, job)) {
+		const enum lock_result why = lock_job_has_other_ids(core, job) ? LOCK_DONE_ELSEWHERE
+									       : LOCK_DONE_KEYLESS;
+
+		job_end(core, job, out, job->lost_in ? LOCK_DONE_REFUSED : why);
 		return;
 	}
 	job->term = term;
-	job->value.guard = guard_of(core, job)->digest;
-	job->value.known = disks_known(core, job);
-	job->value.is_unused = job->victim && core->config.is_clustered &&
-			       !lock_urls_same(job->last_guard, guard_of(core, job)->seen);
+	lock_job_name_disks(core, job);
 	/* Our key will be of an earlier term, and must count all the same. */
 	if (job->value.guard && guard_of(core, job)->keeps_key && !job->is_break)
 		lock_job_owe_own(core, job);
@@ -404,6 +382,9 @@ void lock_job_abandon(struct lock_core *core, struct lock_job *job, struct lock_
 {
 	if (job->why == LOCK_WHY_NONE)
 		job->why = why;
+	/* Its key may never have come, and nothing has run. */
+	if (job->is_first_key)
+		job->value.key_from = 0;
 	lock_job_done(job, out, LOCK_DONE_DROPPED, 0);
 	if (job->stage == LOCK_STAGE_GUARD)
 		lock_job_unguard(core, job, out);
@@ -608,7 +589,7 @@ static void free_judge(struct lock_core *core, struct lock_job *job, struct lock
 
 	job->holder.kind = 0;
 	job->was_guarded = said && said->guard != 0;
-	if (said && job->is_break && is_misled(core, job)) {
+	if (said && job->is_break && lock_job_is_misled(core, job)) {
 		job->holder = *said;
 		job->fate = LOCK_FATE_OVER;
 		job_claim(core, job, out, term + 1);
@@ -648,7 +629,7 @@ static void held_judge(struct lock_core *core, struct lock_job *job, struct lock
 		return;
 	}
 	if (job->is_break) {
-		if (job->fate == LOCK_FATE_OVER && is_misled(core, job))
+		if (job->fate == LOCK_FATE_OVER && lock_job_is_misled(core, job))
 			job->fate = LOCK_FATE_UNPROVABLE;
 		break_judge(core, job, out, term);
 		return;
@@ -688,7 +669,8 @@ static void detached_judge(struct lock_core *core, struct lock_job *job, struct 
 	detached.kind = LOCK_DETACHED;
 	said = &detached;
 	if (job->lost_in) {
-		job_end(core, job, out, is_misled(core, job) ? LOCK_DONE_REFUSED : LOCK_DONE_APART);
+		job_end(core, job, out,
+			lock_job_is_misled(core, job) ? LOCK_DONE_REFUSED : LOCK_DONE_APART);
 	} else if (job->is_package && (!is_lost || guard_of(core, job)->digest)) {
 		holder_judge(core, job, peers, term, said);
 		if (said->node == core->config.node)
@@ -722,6 +704,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 	}
 	job->in_doubt = 0;
 	job->last_guard = term ? lock_term_disks(said) : 0;
+	job->last_key_from = term ? said->key_from : 0;
 	if (term && job->epoch_least < said->epoch)
 		job->epoch_least = said->epoch;
 	if (guard_of(core, job)->is_barred) {
@@ -732,7 +715,9 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		lock_job_free(core, job);
 	else if (term && strcmp(said->name, job->value.name) != 0)
 		job_next_slot(core, job, out);
-	else if (job->lost_in && guard_of(core, job)->is_by_hand && !is_misled(core, job))
+	else if (lock_job_awaits_key(core, job))
+		lock_job_seek(core, job, core->config.poll_ms);
+	else if (job->lost_in && guard_of(core, job)->is_by_hand && !lock_job_is_misled(core, job))
 		job_end(core, job, out, LOCK_DONE_APART);
 	else if (term == 0)
 		free_judge(core, job, out, 0, NULL);

@@ -2,7 +2,8 @@
  *
  * lock_core_parts.h - what the files of the locks' core share: lock_core.c takes events and time,
  * lock_core_job.c leads one job to its lock and back, lock_core_fate.c has what has become of a
- * holder, lock_core_view.c what differs under clusterd.
+ * holder, lock_core_view.c what differs under clusterd, lock_core_disks.c which data disks are the
+ * right ones.
  *
  * Callers: these files.
  */
@@ -40,6 +41,24 @@ void lock_job_guarded(struct lock_core *core, struct lock_job *job, struct lock_
 void lock_job_granted(struct lock_core *core, struct lock_job *job, struct lock_out *out);
 void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		    const struct lock_peer *peers, uint64_t term, const struct lock_term *said);
+
+/* lock_core_disks.c */
+
+/* Of the guard with that number; of no disks for 0. */
+const struct lock_guard_facts *lock_guard_facts(const struct lock_core *core, unsigned guard);
+
+/* May our disks be others than those of the job's last term? Then a command might run without its data, and our guard
+ * would pass for the ejection of a holder that can still write. */
+int lock_job_is_misled(const struct lock_core *core, const struct lock_job *job);
+
+/* Do even their identifiers differ? */
+int lock_job_has_other_ids(const struct lock_core *core, const struct lock_job *job);
+
+/* Is a key missing that may have come since we last read the disks? */
+int lock_job_awaits_key(const struct lock_core *core, const struct lock_job *job);
+
+/* Put into the job's value what its term remembers of the disks. */
+void lock_job_name_disks(const struct lock_core *core, struct lock_job *job);
 
 /* lock_core_fate.c */
 

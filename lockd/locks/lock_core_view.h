@@ -43,9 +43,19 @@
  *  2. The release has an epoch of at least v. So has the term of whoever finds this node lost instead.
  *  3. So all later terms are of later memberships (H1, H5).
  * The job follows only a holder that any waiter may follow. So it hits no member, however late it runs.
- * If that holder has guarded other disks than ours, the job ends and proves nothing. No term follows one whose URLs led to other
- * disks. So the disks of a, b and c are the lost holder's, unless an operator has broken the lock, taken the disks by hand or
- * changed their URLs.
+ * If that holder has guarded other disks than ours, the job ends and proves nothing. So the disks of a, b and c are the lost
+ * holder's, as far as the next section goes.
+ *
+ * ---- The same disks (S12) ----
+ *
+ * A node follows a term only if its URLs lead to the same identifiers, and each disk that reserves shows a key from `key_from` on.
+ * A copy may have the identifier, but it lacks that key:
+ *  1. A key comes only by a take, and a take only to disks that have passed this check.
+ *  2. Under clusterd a key goes only when a later one replaces it. So the right disks always pass.
+ *  3. Each term raises `key_from` to the oldest key that its node has seen pass. So an old key on a copy soon counts no more.
+ * A target that has lost its keys looks like a copy. Then every node is refused, unless GUARDED_DISK_TRUST_ID is set.
+ * The first command of a lock is believed. So is the first after an operator has broken the lock, taken the disks by hand or
+ * changed their URLs. An exclusion is not, for it may run on any node.
  *
  * ---- A member that has lost the lock disks ----
  *

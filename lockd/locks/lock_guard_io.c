@@ -143,14 +143,11 @@ void lock_guards_sweep(struct lockd_locks *locks)
 
 void lock_guards_join(struct lockd_locks *locks)
 {
-	lock_guards_look(locks);
 	for (unsigned g = 0; g < locks->guards_count; g++) {
 		struct guard *guard = locks->guards[g].guard;
 
 		guard_step(guard, &(struct guard_event){ .kind = GUARD_EVENT_TERM,
 							 .token = guard->core.term_asked });
-		locks->guards[g].twins.read_at = (mono_t){ 0 };
-		lock_twins_look(&locks->guards[g]);
 	}
 }
 
@@ -255,26 +252,12 @@ static int clash_check(const struct lockd_locks *locks, struct guard_unit *unit)
 	return abandoned_disk_check(locks, unit);
 }
 
-uint64_t lock_guard_registered(const struct guard *guard, const struct pr_facts *facts)
-{
-	uint64_t nodes = 0;
-
-	for (unsigned i = 0; i < facts->keys_count; i++) {
-		const uint16_t node = pr_key_node(facts->keys[i]);
-
-		if (pr_key_cluster(facts->keys[i]) == guard_key_cluster(guard) && node >= 1 &&
-		    node <= NODES_MAX)
-			nodes |= UINT64_C(1) << (node - 1);
-	}
-	return nodes;
-}
-
 static int is_by_hand(const struct guard *guard, const struct pr_facts *facts)
 {
 	for (unsigned i = 0; i < facts->keys_count; i++)
 		if (!guard_key_is_by_hand(facts->keys[i]))
 			return 0;
-	return facts->reserves == 0 || (facts->paths_up && lock_guard_registered(guard, facts));
+	return facts->reserves == 0 || (facts->paths_up && guard_key_shows(guard, facts));
 }
 
 /* S12: two disks may have each other's names. The nodes of a cluster have the same URLs, so there their order counts. */
@@ -298,7 +281,8 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 					      .keeps_key = guard->core.memory.is_dirty &&
 							   guard->core.memory.is_detached,
 					      .key = guard->core.memory.key,
-					      .keys = link->keys };
+					      .keys = link->keys,
+					      .keys_at = MONO_NEVER };
 	uint32_t ids = 0, reserving = 0, urls = 0;
 	int all_reserve = 1;
 
@@ -311,6 +295,10 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 		reserving += facts->reserves == 1 ? id : 0;
 		urls += crc32c(guard->units[d].url, strlen(guard->units[d].url));
 		link->keys[d] = (struct lock_keys){ facts->keys, facts->keys_count };
+		if (guard_key_is_proof(guard, facts)) {
+			told_core.keyed |= UINT32_C(1) << d;
+			told_core.keys_at = mono_min(told_core.keys_at, facts->keys_at);
+		}
 		told_core.is_by_hand &= is_by_hand(guard, facts);
 		told_core.has_session |= facts->is_session;
 		all_reserve &= facts->reserves == 1 && !facts->is_leaky;
@@ -319,9 +307,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 			told_core.is_ready = 0;
 			link->missing = d;
 		}
-		if ((clash_check(link->locks, &guard->units[d]) ||
-		     lock_twin_check(link, d, &guard->units[d].clash)) &&
-		    !link->job) {
+		if (clash_check(link->locks, &guard->units[d]) && !link->job) {
 			told_core.is_barred = 1;
 			link->why = guard->units[d].clash;
 		}
@@ -415,10 +401,6 @@ void lock_guards_report(struct lockd_locks *locks)
 	for (unsigned g = 0; g < locks->guards_count; g++) {
 		guard_paths_log(locks->guards[g].guard, paths_tell, &locks->guards[g]);
 		guard_recall(locks->guards[g].guard);
-		if (!locks->lockd->options.cluster)
-			continue;
-		locks->guard_facts[g] = guard_look(&locks->guards[g]);
-		lock_twins_look(&locks->guards[g]);
 	}
 	if (lock_guards_ejected(locks) && heartbeat &&
 	    !(hb_io_core(heartbeat)->slot.beat.flags & SLOT_FLAG_EJECTED))

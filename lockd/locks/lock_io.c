@@ -240,6 +240,7 @@ static int granted(struct lock_ask *ask, const struct lock_action *action)
 					.term = action->term,
 					.guard = action->value->guard,
 					.known = action->value->known,
+					.key_from = action->value->key_from,
 					.incarnation = ask->locks->core.incarnation,
 					.epoch = action->epoch };
 	lease_note(ask);

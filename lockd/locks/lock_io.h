@@ -21,19 +21,6 @@ enum { LOCK_TERM_PART = 3, LOCK_KILL_PART = 6 };
 
 struct lock_list;
 
-/* The state of lock_twin_io.c. */
-struct lock_twins {
-	uint32_t found;		   /* bit d: disk d is a twin */
-	uint32_t recalled, marked; /* its file was looked for; it was there, or was made */
-	uint32_t passed;	   /* slots of other locks, in the search for that of this one */
-	uint32_t held;		   /* the digest of the disks of a living holder; 0: none */
-	int is_read;		   /* the first read of the term has ended */
-	int is_examined;	   /* since the disks came, or came back */
-	uint64_t term;		   /* whose key is missing; 0: none */
-	mono_t key_due;
-	mono_t read_at; /* MONO_NEVER: a read is under way */
-};
-
 /* The guard of a lock, and the job that it serves. */
 struct lock_guard {
 	struct lockd_locks *locks;
@@ -44,7 +31,6 @@ struct lock_guard {
 	struct lock_keys keys[GUARD_DISKS_MAX]; /* of its struct lock_guard_facts */
 	struct err why;				/* of LOCK_WHY_GUARD */
 	unsigned missing; /* of LOCK_TOLD_GUARD: a disk that does not answer */
-	struct lock_twins twins;
 };
 
 /* A job of the core, and who asked for it. */
@@ -123,6 +109,9 @@ struct lockd_locks {
 void lock_put_verdict(struct lockd_locks *locks, json_t *object, uint32_t slot, uint64_t term,
 		      const struct lock_term *holder);
 
+/* Add to `object` whether a data disk lacks the key that this term asks for. */
+void lock_put_keyless(struct lockd_locks *locks, json_t *object, const struct lock_term *said);
+
 /* Progress. */
 void lock_say_told(struct lock_ask *ask, const struct lock_action *action);
 void lock_say_ejecting(struct lock_ask *ask, const struct lock_action *action);
@@ -192,18 +181,6 @@ int lock_guard_protects(const struct lock_guard *link);
 void lock_guards_join(struct lockd_locks *locks);
 /* "guards" of the status; a new reference. */
 json_t *lock_guards_json(struct lockd_locks *locks);
-
-/* The nodes that have a key of this lock on a disk; bit n-1: node n. */
-uint64_t lock_guard_registered(const struct guard *guard, const struct pr_facts *facts);
-
-/* ---- lock_twin_io.c ---- */
-
-/* In a cluster, at each join and once an interval, with fresh guard_facts. It reads the lock's term only while a disk is away, or shows no key of another node. */
-void lock_twins_look(struct lock_guard *link);
-/* RC_CONFIG if that disk of the guard is a twin; else 0. */
-int lock_twin_check(struct lock_guard *link, unsigned disk, struct err *err);
-/* Is one a twin, or has it come without the key of a living holder? Then nothing should move here. */
-int lock_twin_is_suspected(const struct lock_guard *link);
 
 /* ---- lock_view_io.c ---- */
 

@@ -157,6 +157,7 @@ static void old_adopt(struct lockd_locks *locks, struct lock_ask *ask)
 				  .node = locks->core.config.node,
 				  .guard = ask->note.guard,
 				  .known = ask->note.known,
+				  .key_from = ask->note.key_from,
 				  .epoch = ask->note.epoch,
 				  .incarnation = ask->note.incarnation };
 	struct lock_event event = { .kind = LOCK_EVENT_ADOPT,

@@ -327,11 +327,6 @@ static int eject_check(struct rpc_call *call, struct lock_event *event, struct e
 	return 0;
 }
 
-static int can_exclude(const struct lock_guard *link)
-{
-	return !lock_guard_is_partial(link) && !link->twins.found;
-}
-
 /* A term under which nothing runs: its guard takes the disks, and leaves them reserved. */
 static void eject_run(struct rpc_call *call)
 {
@@ -347,7 +342,7 @@ static void eject_run(struct rpc_call *call)
 		rpc_call_fail(call, &err);
 		return;
 	}
-	if (event.lost_in && !can_exclude(lock_guard_find(locks, event.name))) {
+	if (event.lost_in && lock_guard_is_partial(lock_guard_find(locks, event.name))) {
 		rpc_call_ok(call,
 			    json_pack("{s:s, s:s}", "name", event.name, "state", "unreserved"));
 		return;

@@ -130,9 +130,10 @@ int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err
 	if (object && note->epoch)
 		json_object_set_new(object, "epoch", json_integer((json_int_t)note->epoch));
 	if (object && (note->guard || note->known))
-		json_object_update_new(object,
-				       json_pack("{s:I, s:I}", "guard", (json_int_t)note->guard,
-						 "known", (json_int_t)note->known));
+		json_object_update_new(object, json_pack("{s:I, s:I, s:i}", "guard",
+							 (json_int_t)note->guard, "known",
+							 (json_int_t)note->known, "key_from",
+							 (int)note->key_from));
 	if (object && note->is_detached)
 		json_object_set_new(object, "detached", json_true());
 	if (object && run->devices)
@@ -181,6 +182,7 @@ static int note_read(const char *text, struct lock_run *run, struct lock_note *n
 	note->is_detached = is_detached;
 	note->guard = (uint32_t)member_number(object, "guard");
 	note->known = (uint32_t)member_number(object, "known");
+	note->key_from = (uint16_t)member_number(object, "key_from");
 	note->term_left_ms = (uint32_t)member_number(object, "term_left_ms");
 	note->kill_left_ms = (uint32_t)member_number(object, "kill_left_ms");
 	snprintf(note->name, sizeof note->name, "%s", name);

@@ -40,6 +40,7 @@ struct lock_note {
 	uint64_t term;
 	uint64_t epoch; /* of the term; not 0: the group has `until` only as it was at first */
 	uint32_t guard, known; /* as in the term, whose end must name the same disks (S12) */
+	uint16_t key_from;     /* likewise */
 	uint32_t incarnation;  /* of the lockd that got it */
 	mono_t until;	       /* the end of the lease, as its `lock run` was told last */
 	uint32_t term_left_ms, kill_left_ms; /* of that lease */

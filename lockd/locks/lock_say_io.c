@@ -92,6 +92,13 @@ static int ask_guards_differ(const struct lock_ask *ask, const struct lock_actio
 			     action->proof);
 }
 
+void lock_put_keyless(struct lockd_locks *locks, json_t *object, const struct lock_term *said)
+{
+	if (lock_key_lacks(facts_of(locks, lock_guard_find(locks, said->name)),
+			   lock_term_disks(said), said->key_from))
+		json_object_set_new(object, "keyless", json_true());
+}
+
 void lock_put_verdict(struct lockd_locks *locks, json_t *object, uint32_t slot, uint64_t term,
 		      const struct lock_term *holder)
 {
@@ -370,6 +377,16 @@ static void failure_text(const struct lock_ask *ask, const struct lock_action *a
 			"replaced, use \"holdfast lock break\"",
 			"lock %s: not got: the names of its data disks lead to other disks here "
 			"than for its last holder",
+			ask->name);
+		break;
+	case LOCK_DONE_KEYLESS:
+		err_set(err, RC_CONFIG,
+			"if GUARDED_DISK leads to the right disks on every node, use \"holdfast "
+			"lock "
+			"break\"",
+			"lock %s: not got: a data disk lacks its key here: that is a copy with the "
+			"same "
+			"identifier, or its target has lost the keys",
 			ask->name);
 		break;
 	case LOCK_DONE_UNKNOWN:

@@ -52,6 +52,8 @@ uint32_t lock_term_disks(const struct lock_term *term)
 /* A lockd that knows no views must not read a term that rests on one. */
 static uint8_t version_of(const struct lock_term *term)
 {
+	if (term->key_from)
+		return LOCK_VALUE_VERSION_KEY;
 	if (term->owed && term->owed_from)
 		return LOCK_VALUE_VERSION_OWED;
 	return term->epoch || term->proof == LOCK_PROOF_VIEW ? LOCK_VALUE_VERSION_VIEW
@@ -82,8 +84,10 @@ uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *t
 	bytes_put8(&out, term->is_unused ? FENCE_UNUSED : term->is_fence);
 	if (version_of(term) >= LOCK_VALUE_VERSION_VIEW)
 		bytes_put64(&out, term->epoch);
-	if (version_of(term) == LOCK_VALUE_VERSION_OWED)
+	if (version_of(term) >= LOCK_VALUE_VERSION_OWED)
 		bytes_put16(&out, term->owed_from);
+	if (version_of(term) >= LOCK_VALUE_VERSION_KEY)
+		bytes_put16(&out, term->key_from);
 	bytes_put_block(&out, term->name, name);
 	bytes_put_block(&out, term->by, by);
 	bytes_put_block(&out, term->command, command);
@@ -146,8 +150,10 @@ static int value_get(struct bytes_in *in, struct lock_term *term)
 			return -1;
 		term->epoch = bytes_get64(in);
 	}
-	if (version == LOCK_VALUE_VERSION_OWED && bytes_left(in) >= LOCK_VALUE_OWED_BYTES)
+	if (version >= LOCK_VALUE_VERSION_OWED && bytes_left(in) >= LOCK_VALUE_OWED_BYTES)
 		term->owed_from = bytes_get16(in);
+	if (version >= LOCK_VALUE_VERSION_KEY && bytes_left(in) >= LOCK_VALUE_KEY_BYTES)
+		term->key_from = bytes_get16(in);
 	if (version != version_of(term) || name > LOCK_NAME_MAX || by > LOCK_BY_MAX ||
 	    command > LOCK_COMMAND_MAX || bytes_left(in) != name + by + command)
 		return -1;

@@ -21,11 +21,13 @@ enum {
 	LOCK_VALUE_VERSION = 2,
 	LOCK_VALUE_VERSION_VIEW = 3, /* an epoch follows the head */
 	LOCK_VALUE_VERSION_OWED = 4, /* and owed_from follows the epoch */
+	LOCK_VALUE_VERSION_KEY = 5,  /* and key_from follows that */
 	LOCK_VALUE_HEAD_BYTES = 50,
 	LOCK_VALUE_EPOCH_BYTES = 8,
 	LOCK_VALUE_OWED_BYTES = 2,
+	LOCK_VALUE_KEY_BYTES = 2,
 	LOCK_VALUE_MAX = LOCK_VALUE_HEAD_BYTES + LOCK_VALUE_EPOCH_BYTES + LOCK_VALUE_OWED_BYTES +
-			 LOCK_NAME_MAX + LOCK_BY_MAX + LOCK_COMMAND_MAX,
+			 LOCK_VALUE_KEY_BYTES + LOCK_NAME_MAX + LOCK_BY_MAX + LOCK_COMMAND_MAX,
 };
 
 enum lock_kind { LOCK_HELD = 1, LOCK_RELEASED, LOCK_BROKEN, LOCK_DETACHED, LOCK_KINDS };
@@ -55,8 +57,10 @@ struct lock_term {
 	uint32_t lease_ms, watchdog_ms, grain_ms; /* L, W, g of that incarnation */
 	uint32_t member_timeout_ms;		  /* it is not ejected for a shorter silence */
 	/* Digests of the data disks; 0: none. A term has one of the two at most. */
-	uint32_t guard;	 /* an ejection from them is a proof */
-	uint32_t known;	 /* it is not, but the lock remembers those that reserve (S12) */
+	uint32_t guard; /* an ejection from them is a proof */
+	uint32_t known; /* it is not, but the lock remembers those that reserve (S12) */
+	uint16_t
+		key_from; /* each of those shows a key of this term or a later one, as a key has it; 0: not known */
 	uint64_t epoch;	 /* of the view that the node knew; 0: it serves no clusterd */
 	uint64_t wall_s; /* when it was claimed; for humans */
 	char name[LOCK_NAME_MAX + 1];

@@ -70,7 +70,6 @@ static json_t *unreached_make(const struct lockd_locks *locks)
 
 		for (unsigned d = 0; d < guard->units_count; d++)
 			if (!pr_io_facts(guard->units[d].io)->paths_up || guard->file.fd < 0 ||
-			    lock_twin_is_suspected(&locks->guards[g]) ||
 			    (!locks->guards[g].job &&
 			     pr_io_facts(guard->units[d].io)->stays_renamed))
 				json_object_set_new(names, guard->lock, json_true());

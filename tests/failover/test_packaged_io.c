@@ -854,8 +854,8 @@ static void a_revoked_copy_counts_before_the_log_knows_of_it(void **state)
 /* Members have no names here, so that the compiler asks for each new one. */
 static void no_member_of_an_order_or_a_report_is_lost(void **state)
 {
-	static const struct keeper_order order = { 1, 1, 1, { 1 }, 1, 1, 1, 1,	1,
-						   1, 1, 1, 1,	   1, 1, 1, "a" };
+	static const struct keeper_order order = { 1, 1, 1, { 1 }, 1, 1, 1, 1, 1,
+						   1, 1, 1, 1,	   1, 1, 1, 1, "a" };
 	static const struct keeper_report report = { 1, 1, 1, 1, 1, 1, 1, 1, 1,	  1,   1,
 						     1, 1, 1, 1, 1, 0, 0, 1, "a", "b", "c" };
 	static struct keeper_order order_read;

@@ -1,13 +1,10 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# twins.bats - a node has another disk with the identifier of db's (S12).
+# twins.bats - a disk has the identifier of db's, but not the key of its lock (S12).
 
 bats_require_minimum_version 1.5.0
 load disks
-
-# Without a question to lockd, which must find it by itself.
-has_found() { on "$1" sh -c 'test -e /var/lib/holdfast/lockd-twin-*'; }
 
 twins() {
 	two_disks
@@ -15,63 +12,144 @@ twins() {
 	named "$@"
 }
 
-@test "a twin gets no package, and proves nothing, also under the next lockd" {
+runs_beside_twin() {
 	twins db other
-	SOURCE=/run/name db_add
+	SOURCE=/run/name db_add "$@"
 	runs_on a
-	eventually has_found b
-	eventually db_says a '.nodes[1].lacks == "disk"'
-	run ! on a holdfast package move db b
+}
+
+is_refused() { noted 'lacks its key here'; }
+
+@test "a twin gets no package, and proves nothing, however soon the holder dies" {
+	runs_beside_twin
 	nodes power off a
+	is_refused
 	await b '.nodes[0].proof.data != null'
 	nodes is b '.nodes[0].proof.data == "watchdog"'
-	nodes kill b lockd
-	nodes start b lockd
-	eventually status_says b 'another disk with the same identifier'
-	eventually lock_is_refused b 'the same identifier'
-	[[ $(on b lockd --by-hand take db 2>&1) == *'the same identifier'* ]]
 	story_is 'a starts'
-	on b sh -c 'ln -sfn shared/db /run/name; rm /var/lib/holdfast/lockd-twin-*'
+	on b ln -sfn shared/db /run/name
 	nodes restart b lockd
+	eventually on b holdfast package start db
 	runs_on b
 	nothing_is_lost b
 }
 
-@test "a twin that comes in the place of a failed disk is found" {
-	twins db db
-	SOURCE=/run/name db_add
+@test "status tells of a twin, and a move to it comes back, also after a restart of the holder's lockd" {
+	runs_beside_twin
+	eventually status_says b 'a data disk lacks its key'
+	run ! status_says a 'lacks its key'
+	nodes restart a lockd
+	eventually holds_lock a
+	eventually db_says a .settled
+	run ! on a holdfast package move db b
+	is_refused
 	runs_on a
-	eventually could_eject b
-	on b pkill -KILL -of 'adapter db '
-	eventually db_says a '.nodes[1].lacks == "disk"'
-	on b ln -sfn shared/other /run/name
-	eventually has_found b
+	story_is 'a starts,a starts'
+	nothing_is_lost a
 }
 
-leaves_its_primary() {
-	twins db db
-	SOURCE=/run/name db_add 'failback_policy automatic'
-	runs_on a
+@test "an old key on a twin does not count" {
+	twins db other
 	nodes power off a
+	is_excluded b a
+	nodes power on a
+	on a ln -s shared/db /run/name
+	members a b
+	eventually on a holdfast lock run --wait 5 db -- true
+	eventually lock_is_refused b 'lacks its key here'
+}
+
+@test "the last holder is refused on a twin too" {
+	twins db db
+	eventually on a holdfast lock run --wait 5 db -- true
+	on a ln -sfn shared/other /run/name
+	nodes restart a lockd
+	eventually lock_is_refused a 'lacks its key here'
+	on b holdfast lock run --wait 5 db -- true
+}
+
+@test "break-glass is refused on a twin, and no failback after give-back reaches one" {
+	twins other db
+	eventually on b holdfast lock run --wait 5 db -- true
+	SOURCE=/run/name db_add 'failback_policy automatic'
+	runs_on b
+	on a cmhaltcl -f
+	run ! on a holdfast package break-glass -y db
+	[[ $output == *'shows no key of lock db'*--trust-id* ]]
+	on b holdfast package break-glass -y db
+	on a cmruncl
+	eventually on b holdfast package give-back -t 30 db
+	on b holdfast package stop db
+	on b holdfast package start db || true
+	runs_on b
+	run ! grep 'a starts' story
+	nothing_is_lost b
+}
+
+# ---- the right disk looks like a twin ----
+
+keys_are_lost() { nodes room holdfast pr clear "$(nodes url data | sed 's|/[0-9]*$|/2|')" --key 0x1 --register --for-real --yes; }
+
+stopped_and_keyless() {
+	cluster 2 --packages --shared db --watchdog 5 --set 'MEMBER_TIMEOUT 5s' "$@"
+	db_add
+	runs_on a
+	on a holdfast package stop db
+	keys_are_lost
+}
+
+has_no_keys() { on "$1" holdfast lock show --json db | jq -e .keyless >/dev/null; }
+
+@test "a target that has lost its keys needs the admin's word" {
+	stopped_and_keyless
+	eventually has_no_keys b
+	eventually status_says a 'holdfast lock break db'
+	run ! on a holdfast package start db
+	[[ $output == *'holdfast lock break'* ]]
+	on a holdfast lock break db
+	on a holdfast package start db -n a
+	runs_on a
+	on a holdfast package move db b
+	runs_on b
+	nothing_is_lost b
+}
+
+@test "or GUARDED_DISK_TRUST_ID, also if that comes afterwards" {
+	stopped_and_keyless
+	eventually has_no_keys a
+	must a apply "\"text\":$(sed '1a GUARDED_DISK_TRUST_ID yes' "$NODES/cluster.conf" | jq -Rs .)"
+	eventually on a holdfast package start db -n a
+	runs_on a
+	keys_are_lost
 	runs_on b
 }
 
-boots_with_twin() { nodes power on a && on a ln -s shared/other /run/name; }
-
-@test "no package fails back to a node that boots with a twin" {
-	leaves_its_primary
-	boots_with_twin
-	eventually has_found a
-	story_is 'a starts,b starts'
+@test "or by hand --trust-id" {
+	stopped_and_keyless
+	on a cmhaltcl -f
+	run ! on b holdfast package break-glass -y db
+	on b holdfast package break-glass -y --trust-id db
+	writes b
+	on b holdfast package give-back --stop db
+	on a cmruncl
+	eventually on a holdfast package start db -n a
+	runs_on a
 }
 
-@test "nor one that was detached then" {
-	leaves_its_primary
-	must b package-detach
-	eventually db_says b '.state == "detached"'
-	boots_with_twin
-	await a '.quorate and .unreached == {db: true}'
-	on b holdfast package attach
-	eventually has_found a
-	story_is 'a starts,b starts'
+@test "a reboot of all nodes loses no key" {
+	cluster 2 --packages --shared db --watchdog 5 --set 'MEMBER_TIMEOUT 5s'
+	db_add
+	runs_on a
+	nodes power off a b
+	nodes power on a b
+	eventually db_says a '.state == "running"'
+}
+
+@test "a first take that fails asks no key of the next" {
+	two_disks
+	named db db
+	on a holdfast pr register /run/name --key 0x77
+	eventually lock_is_refused a 'another lock, cluster or program'
+	keys_are_lost
+	on b holdfast lock run --wait 5 db -- true
 }

@@ -12,7 +12,7 @@ setup_file() { export BATS_TEST_TIMEOUT=150; }
 setup() { guard_setup; }
 teardown() { guard_teardown; }
 
-# by_hand DEED LOCK LUN: on node a, in a cluster that guards only this disk
+# by_hand DEED LOCK LUN [OPTION]: on node a, in a cluster that guards only this disk
 by_hand() {
 	echo a >state/node-name
 	cat >state/cluster.conf <<-END
@@ -25,7 +25,7 @@ by_hand() {
 		NODE_NAME b
 		HEARTBEAT_IP 127.0.0.2
 	END
-	HOLDFAST_STATE_DIR=$dir/state HOLDFAST_LOCKD_SOCKET=$machines/a/lockd.sock lockd --by-hand "$1" "$2"
+	HOLDFAST_STATE_DIR=$dir/state HOLDFAST_LOCKD_SOCKET=$machines/a/lockd.sock lockd --by-hand "$1" "$2" "${@:4}"
 }
 
 target_forgets() {
@@ -41,12 +41,12 @@ target_forgets() {
 	run -2 by_hand take renamed 2
 	[[ $output == *"$tgt_url/2: this machine was ejected from it"*"reboot"* ]]
 	keys_are 2
-	by_hand take web 3
+	by_hand take web 3 --trust-id
 }
 
 @test "a running lockd learns of an ejection that was found by hand, and the next one of its disks" {
 	nodes a
-	by_hand take db 1
+	by_hand take db 1 --trust-id
 	by_hand check db 1
 	target_forgets
 	run -1 by_hand check db 1
@@ -59,10 +59,10 @@ target_forgets() {
 
 @test "disks that were taken by hand may be lost after their release, but not before" {
 	nodes a
-	by_hand take db 1
+	by_hand take db 1 --trust-id
 	by_hand release db 1
 	target_forgets
-	by_hand take db 1
+	by_hand take db 1 --trust-id
 	target_forgets
 	by_hand release db 1
 	run -1 by_hand take db 1

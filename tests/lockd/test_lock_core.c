@@ -414,6 +414,13 @@ static void bytes(void **state)
 	for (size_t length = 0; length < sizeof golden + 10; length++)
 		assert_int_equal(lock_value_in(value, length, &back), -1);
 
+	term.key_from = 0x0304;
+	assert_int_equal(lock_value_out(value, &term), sizeof golden + 12);
+	assert_int_equal(value[0], 5);
+	assert_memory_equal(value + 58, "\2\1\4\3db", 6);
+	for (size_t length = 0; length < sizeof golden + 12; length++)
+		assert_int_equal(lock_value_in(value, length, &back), -1);
+
 	term.epoch = 7;
 	memset(term.name, 'n', LOCK_NAME_MAX);
 	memset(term.by, 'b', LOCK_BY_MAX);

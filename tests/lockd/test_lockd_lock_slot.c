@@ -3,7 +3,7 @@
  * test_lockd_lock_slot.c - the slots of the lock area over sequences that are faked here: how long a slot is
  * kept, while its answers make those who get them ask for more.
  *
- * LINK: host base diskhb/witness_core.c lockd/locks/lock_slot_io.c lockd/locks/lock_term_wire.c lockd/locks/lock_core.c lockd/locks/lock_core_job.c lockd/locks/lock_core_fate.c lockd/locks/lock_core_view.c
+ * LINK: host base diskhb/witness_core.c lockd/locks/lock_slot_io.c lockd/locks/lock_term_wire.c lockd/locks/lock_core.c lockd/locks/lock_core_disks.c lockd/locks/lock_core_job.c lockd/locks/lock_core_fate.c lockd/locks/lock_core_view.c
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -74,8 +74,8 @@ static const char *result_word(enum lock_result result)
 {
 	static const char *const words[] = { "?",	"released", "timeout",	 "full",
 					     "lost",	"dropped",  "broken",	 "absent",
-					     "free",	"refused",  "elsewhere", "confirm",
-					     "unknown", "excluded" };
+					     "free",	"refused",  "elsewhere", "keyless",
+					     "confirm", "unknown",  "excluded" };
 
 	return words[result];
 }
@@ -165,6 +165,9 @@ static void action_do(struct lw_world *world, struct lw_node *node,
 		if (action->result == LOCK_DONE_EXCLUDED && world->excluded_in < ask->lost_in)
 			world->excluded_in = ask->lost_in;
 		world->breaks += action->result == LOCK_DONE_BROKEN;
+		if (action->result == LOCK_DONE_KEYLESS && world->data_term)
+			sim_violated(&world->sim, "node %u takes disks that were in use for a copy",
+				     node->node);
 		if (lw_process_runs(world, ask))
 			sim_violated(&world->sim, "node %u says that %s is over, but it runs",
 				     node->node, ask->name);
@@ -388,6 +391,7 @@ void lw_break(struct lw_world *world, unsigned number, const char *name, uint64_
 	if (!ask)
 		return;
 	ask->is_break = 1;
+	event.guard = strcmp(name, "db") == 0 && !node->has_no_guard;
 	event.job = ask->job;
 	lw_step(world, node, &event);
 }

@@ -161,6 +161,7 @@ struct lw_world {
 	struct lw_disk data[LW_DATA_DISKS];
 	uint64_t dirty_term[LW_MACHINES]; /* of a machine's oldest dirty pages; 0: it has none */
 	uint64_t data_term;		  /* the newest under which a command has started */
+	int keeps_keys; /* all nodes are of a cluster, and know the data disks by their keys */
 	unsigned grants, breaks, lost, resets, ejections, exclusions;
 	struct lock_view view;
 	uint8_t ended[LW_VIEWS]; /* the node whose membership each view has ended */

@@ -243,7 +243,8 @@ void lw_guard_make(struct lw_world *world, struct lw_node *node)
 	const struct guard_config config = { .disks = LW_DATA_DISKS,
 					     .interval_ms = BEAT_MS,
 					     .drain_ms = world->config.drain_ms,
-					     .patience_ms = PATIENCE_MS };
+					     .patience_ms = PATIENCE_MS,
+					     .keeps_reserved = world->keeps_keys };
 
 	if (node->guard_boot != node->boot)
 		node->guard_memory = (struct guard_memory){ 0 };
@@ -260,6 +261,9 @@ const struct lock_guard_facts *lw_guard_look(const struct lw_world *world, struc
 			    (node->guard_job || !node->guard.memory.is_dirty),
 		.is_barred = node->guard.memory.is_ejected,
 		.digest = 1,
+		.seen = 1,
+		.keyed = world->keeps_keys ? (1 << LW_DATA_DISKS) - 1 : 0,
+		.keys_at = MONO_NEVER,
 		.disks = LW_DATA_DISKS,
 		.key_cluster = KEY_CLUSTER,
 		.keys = node->keys,
