@@ -71,7 +71,9 @@ static int self_find(struct cluster_file *file, struct err *err)
 		return err->rc;
 	file->self = cluster_conf_node(&file->conf, name);
 	if (!file->self)
-		return err_set(err, RC_CONFIG, "if it was taken out of the cluster: cmdeleteconf",
+		return err_set(err, RC_CONFIG,
+			       "if it has another name there, see node-name in clusterd(8); if it "
+			       "was taken out of the cluster: cmdeleteconf",
 			       "%s: this node, %s, is not in it", file->path, name);
 	return 0;
 }
@@ -163,6 +165,19 @@ int cluster_file_note_machine(struct err *err)
 	if (note_make(note, err))
 		return err->rc;
 	if (file_replace(path, note, strlen(note)) != 0)
+		return err_set(err, RC_INTERNAL, "make room there", "%s: cannot be written: %s",
+			       path, strerror(errno));
+	return 0;
+}
+
+int cluster_file_note_name(const char *name, struct err *err)
+{
+	char path[PATH_MAX], line[CLUSTER_WORD_BYTES + 1];
+
+	if (access(cluster_file_path(path, CLUSTER_FILE_NAME), F_OK) == 0)
+		return 0;
+	snprintf(line, sizeof line, "%s\n", name);
+	if (file_replace(path, line, strlen(line)) != 0)
 		return err_set(err, RC_INTERNAL, "make room there", "%s: cannot be written: %s",
 			       path, strerror(errno));
 	return 0;

@@ -59,6 +59,9 @@ int cluster_file_check_owner(const char *name, struct err *err);
 /* The name of this node: as CLUSTER_FILE_NAME gives it, or else the machine's. 0 or err->rc. */
 int cluster_file_own_name(char *name, size_t size, struct err *err);
 
+/* Write CLUSTER_FILE_NAME if it is missing, so that a new host name changes nothing. 0, or RC_INTERNAL. */
+int cluster_file_note_name(const char *name, struct err *err);
+
 /* S12: would this machine still be the same node of a file that it has loaded? 0 or err->rc. */
 int cluster_file_check_name(const struct cluster_file *file, struct err *err);
 

@@ -313,6 +313,17 @@ db_with_bad_stop() {
 	eventually eval "nodes ask a packages-here | jq -e '.unkept == []'"
 }
 
+@test "S12: a node that was named by its host stays the same under another host name" {
+	package db
+	runs_on a db
+	eventually test -s "$NODES/b/state/node-name"
+	on b hostname localhost
+	run op b package-move 'name: "db"'
+	run runs_on b db
+	on b hostname b
+	started 'db a,db localhost'
+}
+
 @test "S12: packaged is the node of its clusterd, whatever the machine calls itself now" {
 	package db
 	runs_on a db
