@@ -342,6 +342,18 @@ static void refused_text(const struct lock_ask *ask, const struct lock_action *a
 			action->holder->command[0] ? " and runs " : "", action->holder->command);
 }
 
+static void keyless_text(const struct lock_ask *ask, struct err *err)
+{
+	char next[sizeof err->next];
+
+	snprintf(next, sizeof next, "if each node has the right disks: holdfast lock break %s",
+		 ask->name);
+	err_set(err, RC_CONFIG, next,
+		"lock %s: not got: a data disk lacks its key here: it is a copy, or its target has "
+		"lost the keys",
+		ask->name);
+}
+
 static void failure_text(const struct lock_ask *ask, const struct lock_action *action,
 			 struct err *err)
 {
@@ -380,14 +392,7 @@ static void failure_text(const struct lock_ask *ask, const struct lock_action *a
 			ask->name);
 		break;
 	case LOCK_DONE_KEYLESS:
-		err_set(err, RC_CONFIG,
-			"if GUARDED_DISK leads to the right disks on every node, use \"holdfast "
-			"lock "
-			"break\"",
-			"lock %s: not got: a data disk lacks its key here: that is a copy with the "
-			"same "
-			"identifier, or its target has lost the keys",
-			ask->name);
+		keyless_text(ask, err);
 		break;
 	case LOCK_DONE_UNKNOWN:
 		err_set(err, RC_UNREACHABLE, "see holdfast lock list",

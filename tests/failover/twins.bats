@@ -91,7 +91,7 @@ is_refused() { noted 'lacks its key here'; }
 keys_are_lost() { nodes room holdfast pr clear "$(nodes url data | sed 's|/[0-9]*$|/2|')" --key 0x1 --register --for-real --yes; }
 
 stopped_and_keyless() {
-	cluster 2 --packages --shared db --watchdog 5 --set 'MEMBER_TIMEOUT 5s' "$@"
+	cluster 2 --packages --shared db --watchdog 5 --set 'MEMBER_TIMEOUT 5s'
 	db_add
 	runs_on a
 	on a holdfast package stop db
@@ -105,7 +105,7 @@ has_no_keys() { on "$1" holdfast lock show --json db | jq -e .keyless >/dev/null
 	eventually has_no_keys b
 	eventually status_says a 'holdfast lock break db'
 	run ! on a holdfast package start db
-	[[ $output == *'holdfast lock break'* ]]
+	[[ $output == *'holdfast lock break db'* ]]
 	on a holdfast lock break db
 	on a holdfast package start db -n a
 	runs_on a
