@@ -14,7 +14,7 @@ twins() {
 
 runs_beside_twin() {
 	twins db other
-	SOURCE=/run/name db_add "$@"
+	SOURCE=/run/name db_add
 	runs_on a
 }
 
