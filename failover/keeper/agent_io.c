@@ -140,6 +140,8 @@ static int agent_run(struct agent *agent, const char *action, uint32_t ms, uint3
 				 .name = name,
 				 .trusted = agent->path,
 				 .is_quoted = 1,
+				 .mask = agent->form == AGENT_OCF ? 026
+								  : 0, /* as under Pacemaker */
 				 .limit_ms = agent->change_ms,
 				 .out_bytes = sizeof agent->said };
 	unsigned count = 1;

@@ -94,6 +94,7 @@ struct launch {
 	const char *user;
 	int is_quiet;	   /* its output is thrown away */
 	int is_quoted;	   /* its last words go into the error */
+	mode_t mask;	   /* its umask; 0: that of the keeper */
 	uint32_t limit_ms; /* launch_run() kills it then; 0: never */
 	/* A service: it outlives the caller, and first writes itself into this file of this package. */
 	const char *package, *record;

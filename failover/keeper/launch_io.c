@@ -16,6 +16,7 @@
 #include <sys/param.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -139,6 +140,8 @@ static int child_become(const struct launch *launch, struct err *err)
 	/* As under systemd. In "app | tee" a stop ends tee first, and the next line of app would kill it. */
 	if (launch->record)
 		signal(SIGPIPE, SIG_IGN);
+	if (launch->mask)
+		umask(launch->mask);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);

@@ -24,6 +24,14 @@ teardown_file() { box_down; }
 	await 'halted start here none ended*No such file*'
 }
 
+@test "what an OCF agent makes is closed to others, as under Pacemaker" {
+	agent good 'umask >mask; kill "$(<pid)"'
+	start 'agent_name x' 'agent_type ocf:test:good'
+	await 'running*'
+	halt
+	[ "$(<"$T/mask")" = 0026 ]
+}
+
 @test "S11: a daemon that was started by hand starts again in its control group, and that is not counted" {
 	script daemon 'case $1 in' 'start) setsid -f sleep 1031 ;;' 'stop) pkill -xf "sleep 1031" || true ;;' \
 		'monitor) pgrep -xf "sleep 1031" || exit 7 ;;' 'esac'
