@@ -8,40 +8,62 @@
 #include "cluster/daemon/clusterd.h"
 #include "cluster/daemon/memory_io.h"
 
-static int is_noting;
+static unsigned notes; /* under way */
 static char name[CLUSTER_WORD_BYTES];
-static struct err failure;
 
-static void note(uv_work_t *work)
+static struct note {
+	uv_work_t work;
+	struct err failure;
+} machine_note, name_note;
+
+static void note_write(uv_work_t *work)
 {
-	(void)work;
-	if (cluster_file_note_machine(&failure) == 0)
-		cluster_file_note_name(name, &failure);
+	if (work == &machine_note.work)
+		cluster_file_note_machine(&machine_note.failure);
+	else
+		cluster_file_note_name(name, &name_note.failure);
 }
 
 static void noted(uv_work_t *work, int status)
 {
-	(void)work, (void)status;
-	is_noting = 0;
-	if (failure.rc)
-		daemon_log(DAEMON_WARN, "%s; %s", failure.text, failure.next);
+	const struct note *note = work->data;
+
+	(void)status;
+	notes--;
+	if (note->failure.rc)
+		daemon_log(DAEMON_WARN, "%s; %s", note->failure.text, note->failure.next);
+}
+
+static void note_begin(struct clusterd *daemon, struct note *note)
+{
+	notes++;
+	note->work.data = note;
+	uv_queue_work(&daemon->loop, &note->work, note_write, noted);
 }
 
 static int begin(struct clusterd *daemon, struct err *err)
 {
-	static uv_work_t work;
-
-	if (!daemon->memory->first && cluster_file_note_machine(err))
-		return err->rc;
-	snprintf(name, sizeof name, "%s", daemon->conf->nodes[daemon->file.self].name);
-	is_noting = 1;
-	uv_queue_work(&daemon->loop, &work, note, noted);
+	if (!daemon->memory->first)
+		return cluster_file_note_machine(err);
+	note_begin(daemon, &machine_note);
 	return 0;
+}
+
+/* A host's name may be wrong, until a view has admitted this node under it. */
+static void tick(struct clusterd *daemon, mono_t now)
+{
+	(void)now;
+	if (name[0] || !daemon->lease.is_held)
+		return;
+	snprintf(name, sizeof name, "%s", daemon->conf->nodes[daemon->file.self].name);
+	note_begin(daemon, &name_note);
 }
 
 static int is_writing(void)
 {
-	return is_noting;
+	return notes != 0;
 }
 
-const struct clusterd_part machine_part = { .begin = begin, .is_writing = is_writing };
+const struct clusterd_part machine_part = { .begin = begin,
+					    .tick = tick,
+					    .is_writing = is_writing };
