@@ -15,6 +15,7 @@
 
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
+#include "cli/lock/named.h"
 #include "cli/package/by_hand.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/copy_text_io.h"
@@ -30,7 +31,7 @@ static int trusts_ids;
 const struct option_row package_break_glass_options[] = {
 	{ "yes", 'y', NULL, "take the risk, and cut power, without asking; it vouches for nothing",
 	  .flag = &cli_given.yes },
-	{ "trust-id", 0, NULL, "you vouch for guarded disks that show no key of the package",
+	{ "trust-disks", 0, NULL, "you vouch for guarded disks that the lock would refuse",
 	  .flag = &trusts_ids },
 	{ .rows = change_options },
 	{ 0 },
@@ -477,6 +478,51 @@ static int command_check(struct admin *admin)
 			  "lock %s: is still held on this node", admin->cli->args[0]);
 }
 
+/* lockd's entry for the package's lock; a new reference. NULL: it cannot tell. A lock that was never held refuses nothing. */
+static json_t *lock_read(void)
+{
+	enum { ANSWER_MS = 5000 };
+	json_t *locks = json_array(), *lock, *found = NULL;
+	struct err ignored = { 0 };
+	long long unread = 0;
+	const int is_whole = named_read(ANSWER_MS, locks, &unread, &ignored) == 0 && !unread;
+	size_t i;
+
+	json_array_foreach (locks, i, lock) {
+		if (member_is(lock, "name", own.name))
+			found = json_incref(lock);
+	}
+	json_decref(locks);
+	return found || !is_whole ? found : json_pack("{s:b}", "keyless", 0);
+}
+
+/* S12: the lock knows the disks of its last holder, for as long as a lock disk answers. */
+static int identity_check(struct admin *admin)
+{
+	int is_guarded = 0, rc = 0;
+	json_t *lock;
+
+	for (unsigned g = 0; g < applied.conf.guards_count; g++)
+		is_guarded |= strcmp(applied.conf.guards[g].lock, own.name) == 0;
+	if (!is_guarded || trusts_ids)
+		return 0;
+	lock = lock_read();
+	if (!json_object_get(lock, "keyless"))
+		admin_say(admin, "warning",
+			  "lockd cannot tell whether its disks are those of its last holder. An "
+			  "old copy of them may pass.");
+	else if (member_is_true(lock, "keyless") || member_is_true(lock, "other_ids"))
+		rc = ADMIN_FAIL(admin, RC_STATE,
+				"if each node has the right disks, add --trust-disks",
+				"package %s: a guarded disk %s", own.name,
+				member_is_true(lock, "keyless")
+					? "lacks its key here: it is a copy, or its target has "
+					  "lost the keys"
+					: "is another one here than for its last holder");
+	json_decref(lock);
+	return rc;
+}
+
 static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 			 const struct keeper_order *order)
 {
@@ -555,7 +601,7 @@ static int glass_break(struct admin *admin)
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package give-back",
 				  "package %s is %s on this node", name,
 				  copy_state_word(report.state));
-	if (command_check(admin))
+	if (command_check(admin) || identity_check(admin))
 		return admin->err.rc;
 	admin_say(admin, "warning", "Package %s will run here without lease, watchdog or failover.",
 		  name);

@@ -59,7 +59,7 @@ static int tool_spawn(struct hold_tool *tool, const struct keeper *keeper, const
 		unsigned words = 4;
 
 		if (keeper->order.trusts_ids)
-			argv[words++] = "--trust-id";
+			argv[words++] = "--trust-disks";
 		for (unsigned g = 0; g < conf->guards_count; g++)
 			if (strcmp(conf->guards[g].lock, name) == 0)
 				argv[words++] = conf->guards[g].url;

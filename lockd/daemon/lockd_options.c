@@ -83,7 +83,7 @@ static const struct option_row rows[] = {
 	{ "by-hand", 0, "take|check|release",
 	  "only do this to the data disks of the lock that follows, without any decision",
 	  .text = &given.by_hand },
-	{ "trust-id", 0, NULL, "with --by-hand: also take a disk that shows no key of the lock",
+	{ "trust-disks", 0, NULL, "with --by-hand: also take a disk that shows no key of the lock",
 	  .flag = &given.trusts_ids },
 	{ "help", 0, NULL, "this help", .flag = &given.help },
 	{ "version", 0, NULL, "version of lockd", .flag = &given.version },
@@ -231,7 +231,7 @@ int lockd_options_parse(struct lockd_options *options, int argc, char **argv, st
 					 LOCKD_GUARDS_MAX);
 	if (options->trusts_ids)
 		return err_set(err, RC_CONFIG, "see GUARDED_DISK_TRUST_ID in holdfast.conf(5)",
-			       "--trust-id: needs --by-hand");
+			       "--trust-disks: needs --by-hand");
 	if (words > 0)
 		return err_set(err, RC_CONFIG, "see --help", "unexpected argument \"%.64s\"",
 			       argv[1]);

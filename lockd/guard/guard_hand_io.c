@@ -148,9 +148,9 @@ static int keys_check(const struct guard *guard, struct err *err)
 	for (unsigned d = 0; d < guard->units_count; d++) {
 		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
 
-		if (guard_key_is_proof(guard, facts) && !guard_key_shows(guard, facts))
+		if (facts->reserves == 1 && !guard_key_shows(guard, facts))
 			return err_set(err, RC_STATE,
-				       "if it is the right disk on every node, add --trust-id",
+				       "if it is the right disk on every node, add --trust-disks",
 				       "%s: shows no key of lock %s: it is new, or a copy, or its "
 				       "target has lost the keys",
 				       facts->name, guard->lock);
@@ -169,7 +169,8 @@ static int take_do(struct guard *guard, uint64_t key, struct err *err)
 		return err->rc;
 	before = guard->core.memory;
 	/* A machine that was ejected, or is dirty, hears of that instead. */
-	if (!before.is_ejected && !before.is_dirty && keys_check(guard, err))
+	if (!before.is_ejected && !before.is_dirty && !guard->lockd->options.trusts_ids &&
+	    keys_check(guard, err))
 		return err->rc;
 	if (disks_take(guard, key, err) || before.is_dirty)
 		return err->rc;

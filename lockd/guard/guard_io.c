@@ -49,13 +49,6 @@ int guard_key_shows(const struct guard *guard, const struct pr_facts *facts)
 	return 0;
 }
 
-int guard_key_is_proof(const struct guard *guard, const struct pr_facts *facts)
-{
-	const struct lockd_options *options = &guard->lockd->options;
-
-	return options->cluster && !options->trusts_ids && facts->reserves == 1;
-}
-
 /* ---- actions ---- */
 
 static void await_done(struct disk *disk, const struct err *err, void *context)

@@ -71,9 +71,6 @@ uint32_t guard_key_cluster(const struct guard *guard);
 /* Did the last probe of that disk show a key of this lock? */
 int guard_key_shows(const struct guard *guard, const struct pr_facts *facts);
 
-/* S12: must a key prove which disk that is? Only in a cluster does one always stay. */
-int guard_key_is_proof(const struct guard *guard, const struct pr_facts *facts);
-
 void guard_close(struct guard *guard);
 
 #endif

@@ -155,7 +155,8 @@ struct lock_guard_facts {
 	int keeps_key; /* a package has gone on without the lock, and keeps its key in our next term */
 	uint64_t key;		      /* the last one of this node */
 	const struct lock_keys *keys; /* for each disk */
-	uint32_t keyed;		      /* bit d: a key must prove which disk d is */
+	uint32_t keyed;		      /* bit d: a key always stays on disk d */
+	int needs_keys;		      /* they must prove which disks these are */
 	mono_t keys_at;		      /* the keys of those were read no earlier */
 };
 

@@ -73,16 +73,17 @@ static uint16_t key_oldest(const struct lock_guard_facts *guard, uint16_t due)
 /* 0: these disks are believed without a key. */
 static uint16_t key_due(const struct lock_guard_facts *guard, uint32_t digest, uint16_t key_from)
 {
-	return guard->keyed && !guard->is_handed && lock_urls_same(digest, guard->seen) ? key_from
-											: 0;
+	return !guard->is_handed && lock_urls_same(digest, guard->seen) ? key_from : 0;
 }
 
+/* The term says which disks reserve. A copy that cannot has no key either. */
 int lock_key_lacks(const struct lock_guard_facts *guard, uint32_t digest, uint16_t key_from)
 {
 	const uint16_t due = key_due(guard, digest, key_from);
 
-	return guard->is_ready && !lock_urls_mislead(guard, digest) && due &&
-	       !key_oldest(guard, due);
+	if (!guard->needs_keys || !guard->is_ready || !due || lock_urls_mislead(guard, digest))
+		return 0;
+	return !lock_disks_same(digest, guard->reserving) || !key_oldest(guard, due);
 }
 
 static int lacks_key(const struct lock_core *core, const struct lock_job *job)
@@ -122,10 +123,10 @@ void lock_job_name_disks(const struct lock_core *core, struct lock_job *job)
 	value->is_unused = job->victim && core->config.is_clustered &&
 			   !lock_urls_same(job->last_guard, guard->seen);
 	job->is_first_key = 0;
-	if (due) {
-		value->key_from = key_oldest(guard, due);
-	} else if (!guard->keyed || job->victim) {
+	if (!guard->keyed || (job->victim && !due)) {
 		value->key_from = 0;
+	} else if (due) {
+		value->key_from = key_oldest(guard, due) ?: due;
 	} else if (guard->keeps_key) {
 		value->key_from = pr_key_incarnation(guard->key);
 	} else {

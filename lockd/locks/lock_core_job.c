@@ -681,6 +681,19 @@ static void detached_judge(struct lock_core *core, struct lock_job *job, struct 
 	}
 }
 
+/* An exclusion finds keys by hand. S12: unless this boot has set them they may be old, and on a copy. Then they say
+ * nothing of a node that the last term lets write. */
+static void by_hand_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
+			  const struct lock_term *said)
+{
+	const int has_writers = said && (said->kind == LOCK_HELD || said->kind == LOCK_DETACHED ||
+					 said->owed);
+
+	job_end(core, job, out,
+		has_writers && !guard_of(core, job)->is_handed ? LOCK_DONE_REFUSED
+							       : LOCK_DONE_APART);
+}
+
 /* Choose the job's next step. `term` is the last decided term of its slot, and `said` is its value. */
 void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		    const struct lock_peer *peers, uint64_t term, const struct lock_term *said)
@@ -718,7 +731,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 	else if (lock_job_awaits_key(core, job))
 		lock_job_seek(core, job, core->config.poll_ms);
 	else if (job->lost_in && guard_of(core, job)->is_by_hand && !lock_job_is_misled(core, job))
-		job_end(core, job, out, LOCK_DONE_APART);
+		by_hand_judge(core, job, out, term ? said : NULL);
 	else if (term == 0)
 		free_judge(core, job, out, 0, NULL);
 	else if (counts_as_detached(core, job->slot, term, said))

@@ -70,7 +70,7 @@
  * A holder may end its term with one that says "detached". Its package then keeps the disks and rests on no lease, so
  * no view proves its end. Only that package follows such a term, for the cluster's log starts it nowhere else before an
  * operator has vouched. An exclusion has nothing to do: the disks were that holder's alone, and no command has started
- * since. The same holds for disks that were taken by hand.
+ * since. The same holds for disks that this boot has taken by hand.
  *
  * Each event tells which packages run here without a term. Whatever ends a term of such a package says "detached": its detach,
  * an attempt to attach that fails, and the sweep of the next lockd. So its lock never looks free in between.

@@ -273,16 +273,19 @@ static uint32_t weight_of(const struct lock_guard *link, unsigned disk)
 
 static struct lock_guard_facts guard_look(struct lock_guard *link)
 {
+	const struct lockd_options *options = &link->locks->lockd->options;
 	struct guard *guard = link->guard;
-	struct lock_guard_facts told_core = { .is_ready = 1,
-					      .is_by_hand = 1,
-					      .disks = guard->units_count,
-					      .key_cluster = guard_key_cluster(guard),
-					      .keeps_key = guard->core.memory.is_dirty &&
-							   guard->core.memory.is_detached,
-					      .key = guard->core.memory.key,
-					      .keys = link->keys,
-					      .keys_at = MONO_NEVER };
+	struct lock_guard_facts told_core = {
+		.is_ready = 1,
+		.is_by_hand = 1,
+		.disks = guard->units_count,
+		.key_cluster = guard_key_cluster(guard),
+		.keeps_key = guard->core.memory.is_dirty && guard->core.memory.is_detached,
+		.key = guard->core.memory.key,
+		.keys = link->keys,
+		.needs_keys = options->cluster && !options->trusts_ids,
+		.keys_at = MONO_NEVER
+	};
 	uint32_t ids = 0, reserving = 0, urls = 0;
 	int all_reserve = 1;
 
@@ -295,7 +298,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 		reserving += facts->reserves == 1 ? id : 0;
 		urls += crc32c(guard->units[d].url, strlen(guard->units[d].url));
 		link->keys[d] = (struct lock_keys){ facts->keys, facts->keys_count };
-		if (guard_key_is_proof(guard, facts)) {
+		if (options->cluster && facts->reserves == 1) {
 			told_core.keyed |= UINT32_C(1) << d;
 			told_core.keys_at = mono_min(told_core.keys_at, facts->keys_at);
 		}

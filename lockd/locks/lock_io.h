@@ -109,8 +109,8 @@ struct lockd_locks {
 void lock_put_verdict(struct lockd_locks *locks, json_t *object, uint32_t slot, uint64_t term,
 		      const struct lock_term *holder);
 
-/* Add to `object` whether a data disk lacks the key that this term asks for. */
-void lock_put_keyless(struct lockd_locks *locks, json_t *object, const struct lock_term *said);
+/* Add to `object` how our data disks compare with those that this term remembers, if that can be told. */
+void lock_put_disks(struct lockd_locks *locks, json_t *object, const struct lock_term *said);
 
 /* Progress. */
 void lock_say_told(struct lock_ask *ask, const struct lock_action *action);

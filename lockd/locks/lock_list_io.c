@@ -71,7 +71,7 @@ static json_t *term_json(struct lock_list *list, uint64_t term, const struct loc
 		json_object_set_new(object, "vouched",
 				    json_boolean(said->proof == LOCK_PROOF_OPERATOR));
 	}
-	lock_put_keyless(locks, object, said);
+	lock_put_disks(locks, object, said);
 	if (said->kind != LOCK_RELEASED && said->kind != LOCK_DETACHED)
 		json_object_set_new(object, "proof", json_string(lock_proof_word(said->proof)));
 	json_object_set_new(object, "waiters", json_integer(waiters_count(locks, said->name)));

@@ -92,11 +92,17 @@ static int ask_guards_differ(const struct lock_ask *ask, const struct lock_actio
 			     action->proof);
 }
 
-void lock_put_keyless(struct lockd_locks *locks, json_t *object, const struct lock_term *said)
+void lock_put_disks(struct lockd_locks *locks, json_t *object, const struct lock_term *said)
 {
-	if (lock_key_lacks(facts_of(locks, lock_guard_find(locks, said->name)),
-			   lock_term_disks(said), said->key_from))
-		json_object_set_new(object, "keyless", json_true());
+	const struct lock_guard_facts *guard = facts_of(locks, lock_guard_find(locks, said->name));
+	const uint32_t digest = lock_term_disks(said);
+
+	if (!guard->is_ready || !guard->disks || !locks->core.config.is_clustered)
+		return;
+	json_object_set_new(object, "keyless",
+			    json_boolean(lock_key_lacks(guard, digest, said->key_from)));
+	json_object_set_new(object, "other_ids",
+			    json_boolean(!guard->is_handed && lock_urls_mislead(guard, digest)));
 }
 
 void lock_put_verdict(struct lockd_locks *locks, json_t *object, uint32_t slot, uint64_t term,

@@ -169,7 +169,7 @@ load disks
 	on a holdfast package add app --set auto_run=no --set dependency_name=db --set 'dependency_condition=db = up' -- sleep 901
 	eventually test -e "$NODES/a/state/packages/app.conf"
 	on a cmhaltcl -f
-	on a holdfast package break-glass -y --trust-id db </dev/null
+	on a holdfast package break-glass -y --trust-disks db </dev/null
 	{ asked 'this risk' && on a holdfast package give-back --stop db >&2 && echo y; } |
 		typed_into a 'holdfast package break-glass app'
 	grep 'package app needs db here' said

@@ -411,7 +411,7 @@ guards_change_behind_a() {
 @test "S5, S10: a copy by hand with other guarded disks holds up all starts, and frees just those that it took" {
 	guards_change_behind_a 's/GUARDED_DISK other/GUARDED_DISK db/'
 	on b cmhaltnode -f
-	on a holdfast package break-glass -y --trust-id db </dev/null
+	on a holdfast package break-glass -y --trust-disks db </dev/null
 	on b cmruncl --timeout 120
 	logged b 'nothing starts on b: package db runs by hand on a'
 	run ! on b pgrep -xf 'sleep 901'

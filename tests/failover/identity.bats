@@ -89,7 +89,7 @@ thin_disks() {
 		on $node ln -sfn shared/other /run/name
 		nodes restart $node lockd
 	done
-	on a holdfast package break-glass -y --trust-id db
+	on a holdfast package break-glass -y --trust-disks db
 	on a cmruncl
 	eventually on a holdfast package give-back -t 30 db
 	runs_on a
@@ -99,7 +99,7 @@ thin_disks() {
 @test "a key by hand of an earlier boot overrules nothing, and proves nothing" {
 	two_disks
 	runs_misnamed
-	on b lockd --by-hand take --trust-id db
+	on b lockd --by-hand take --trust-disks db
 	nodes power off b
 	nodes power on b
 	on b ln -s shared/other /run/name

@@ -18,6 +18,7 @@ runs_beside_twin() {
 	runs_on a
 }
 
+has_no_keys() { on "$1" holdfast lock show --json db | jq -e .keyless >/dev/null; }
 is_refused() { noted 'lacks its key here'; }
 
 @test "a twin gets no package, and proves nothing, however soon the holder dies" {
@@ -57,6 +58,42 @@ is_refused() { noted 'lacks its key here'; }
 	members a b
 	eventually on a holdfast lock run --wait 5 db -- true
 	eventually lock_is_refused b 'lacks its key here'
+	SOURCE=/run/name db_add
+	runs_on a
+	on a cmhaltcl -f
+	for option in --preview -y; do
+		run ! on b holdfast package break-glass $option db
+		[[ $output == *'lacks its key here'*--trust-disks* ]]
+	done
+}
+
+@test "a twin is refused as soon as GUARDED_DISK_TRUST_ID is taken back" {
+	twins db other '1a GUARDED_DISK_TRUST_ID yes'
+	SOURCE=/run/name db_add
+	runs_on a
+	must a apply "\"text\":$(sed /TRUST_ID/d new.conf | jq -Rs .)"
+	eventually has_no_keys b
+	nodes power off a
+	is_refused
+	story_is 'a starts'
+}
+
+@test "a twin is refused as the second disk too, also by hand without lockd" {
+	cluster 2 --packages --shared db --shared other --shared third --watchdog 5 --set 'MEMBER_TIMEOUT 5s'
+	nodes room tgtadm --lld iscsi --tid 252 --mode logicalunit --op update --lun 4 --params 'scsi_id=IET     00fc0003,scsi_sn=beaf2523'
+	on a ln -s shared/other /run/name
+	on b ln -s shared/third /run/name
+	must a apply "\"text\":$(sed '/GUARDED_DISK third/d; s|GUARDED_DISK other.*|GUARDED_DISK db /run/name|' "$NODES/cluster.conf" | jq -Rs .)"
+	eventually guards_name a
+	eventually guards_name b
+	db_add
+	runs_on a
+	on a holdfast package stop db
+	eventually lock_is_refused b 'lacks its key here'
+	on a cmhaltcl -f
+	nodes stop b lockd
+	run ! on b holdfast package break-glass -y db
+	[[ $output == *'lockd cannot tell'*'/run/name: shows no key'* ]]
 }
 
 @test "the last holder is refused on a twin too" {
@@ -75,7 +112,7 @@ is_refused() { noted 'lacks its key here'; }
 	runs_on b
 	on a cmhaltcl -f
 	run ! on a holdfast package break-glass -y db
-	[[ $output == *'shows no key of lock db'*--trust-id* ]]
+	[[ $output == *'lacks its key here'*--trust-disks* ]]
 	on b holdfast package break-glass -y db
 	on a cmruncl
 	eventually on b holdfast package give-back -t 30 db
@@ -97,8 +134,6 @@ stopped_and_keyless() {
 	on a holdfast package stop db
 	keys_are_lost
 }
-
-has_no_keys() { on "$1" holdfast lock show --json db | jq -e .keyless >/dev/null; }
 
 @test "a target that has lost its keys needs the admin's word" {
 	stopped_and_keyless
@@ -124,11 +159,11 @@ has_no_keys() { on "$1" holdfast lock show --json db | jq -e .keyless >/dev/null
 	runs_on b
 }
 
-@test "or by hand --trust-id" {
+@test "or by hand --trust-disks" {
 	stopped_and_keyless
 	on a cmhaltcl -f
 	run ! on b holdfast package break-glass -y db
-	on b holdfast package break-glass -y --trust-id db
+	on b holdfast package break-glass -y --trust-disks db
 	writes b
 	on b holdfast package give-back --stop db
 	on a cmruncl

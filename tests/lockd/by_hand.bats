@@ -41,12 +41,12 @@ target_forgets() {
 	run -2 by_hand take renamed 2
 	[[ $output == *"$tgt_url/2: this machine was ejected from it"*"reboot"* ]]
 	keys_are 2
-	by_hand take web 3 --trust-id
+	by_hand take web 3 --trust-disks
 }
 
 @test "a running lockd learns of an ejection that was found by hand, and the next one of its disks" {
 	nodes a
-	by_hand take db 1 --trust-id
+	by_hand take db 1 --trust-disks
 	by_hand check db 1
 	target_forgets
 	run -1 by_hand check db 1
@@ -59,10 +59,10 @@ target_forgets() {
 
 @test "disks that were taken by hand may be lost after their release, but not before" {
 	nodes a
-	by_hand take db 1 --trust-id
+	by_hand take db 1 --trust-disks
 	by_hand release db 1
 	target_forgets
-	by_hand take db 1 --trust-id
+	by_hand take db 1 --trust-disks
 	target_forgets
 	by_hand release db 1
 	run -1 by_hand take db 1

@@ -44,6 +44,7 @@ static void begin(uint16_t first, uint16_t second)
 	guard = (struct lock_guard_facts){ .is_ready = 1,
 					   .disks = 3,
 					   .keyed = 3,
+					   .needs_keys = 1,
 					   .seen = DIGEST,
 					   .reserving = DIGEST,
 					   .key_cluster = KEY_CLUSTER,
@@ -194,12 +195,56 @@ static void break_forgets_only_a_key_that_is_missing(void **state)
 	}
 }
 
-static void trusted_identifiers_need_no_key(void **state)
+static void trusted_identifiers_need_no_key_and_forget_none(void **state)
 {
 	(void)state;
-	begin(1, 1);
-	guard.keyed = 0;
-	assert_int_equal(claimed_from(), 0);
+	for (int is_first = 0; is_first <= 1; is_first++) {
+		begin(1, 1);
+		guard.needs_keys = 0;
+		said.key_from = is_first ? 0 : FROM;
+		assert_int_equal(claimed_from(), is_first ? TERM + 1 : FROM);
+	}
+}
+
+static void copy_that_cannot_reserve_is_refused(void **state)
+{
+	(void)state;
+	for (unsigned keyed = 0; keyed <= 1; keyed++) {
+		begin(FROM, FROM);
+		guard.keyed = keyed;
+		guard.reserving = keyed ? DIGEST + 0x1000 : 0;
+		assert_int_equal(judged(), LOCK_DONE_KEYLESS);
+	}
+}
+
+static void old_key_by_hand_proves_nothing_of_a_holder(void **state)
+{
+	enum { FREE, HANDED, HELD, DETACHED, OWES, CASES };
+
+	(void)state;
+	for (int it = FREE; it < CASES; it++) {
+		begin(0, 0);
+		guard.is_by_hand = 1;
+		guard.is_handed = it == HANDED;
+		said.kind = it == HANDED || it == HELD ? LOCK_HELD
+			    : it == DETACHED	       ? LOCK_DETACHED
+						       : LOCK_RELEASED;
+		said.owed = it == OWES ? 2 : 0;
+		job->victim = 2;
+		job->lost_in = core.view.epoch;
+		assert_int_equal(judged(), it <= HANDED ? LOCK_DONE_APART : LOCK_DONE_REFUSED);
+	}
+}
+
+static void break_of_a_dead_holder_on_a_copy_needs_a_word(void **state)
+{
+	(void)state;
+	begin(FROM, 1);
+	said.kind = LOCK_HELD;
+	core.view.members = 1;
+	job->is_break = 1;
+	job->guard = 0;
+	assert_int_equal(judged(), LOCK_DONE_CONFIRM);
 }
 
 int main(void)
@@ -214,7 +259,10 @@ int main(void)
 		cmocka_unit_test(detached_package_is_known_by_the_key_that_it_keeps),
 		cmocka_unit_test(only_a_first_take_that_fails_forgets_the_key),
 		cmocka_unit_test(break_forgets_only_a_key_that_is_missing),
-		cmocka_unit_test(trusted_identifiers_need_no_key),
+		cmocka_unit_test(trusted_identifiers_need_no_key_and_forget_none),
+		cmocka_unit_test(copy_that_cannot_reserve_is_refused),
+		cmocka_unit_test(old_key_by_hand_proves_nothing_of_a_holder),
+		cmocka_unit_test(break_of_a_dead_holder_on_a_copy_needs_a_word),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -262,6 +262,8 @@ const struct lock_guard_facts *lw_guard_look(const struct lw_world *world, struc
 		.is_barred = node->guard.memory.is_ejected,
 		.digest = 1,
 		.seen = 1,
+		.reserving = 1,
+		.needs_keys = world->keeps_keys,
 		.keyed = world->keeps_keys ? (1 << LW_DATA_DISKS) - 1 : 0,
 		.keys_at = MONO_NEVER,
 		.disks = LW_DATA_DISKS,
