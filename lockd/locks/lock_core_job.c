@@ -682,16 +682,18 @@ static void detached_judge(struct lock_core *core, struct lock_job *job, struct 
 }
 
 /* An exclusion finds keys by hand. S12: unless this boot has set them they may be old, and on a copy. Then they say
- * nothing of a node that the last term lets write. */
+ * nothing of a lost node that the last term lets write. */
 static void by_hand_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 			  const struct lock_term *said)
 {
-	const int has_writers = said && (said->kind == LOCK_HELD || said->kind == LOCK_DETACHED ||
-					 said->owed);
+	const uint64_t lost = core->view.lost | UINT64_C(1) << (job->victim - 1);
+	const int may_write = said &&
+			      (said->kind == LOCK_HELD || said->kind == LOCK_DETACHED ||
+			       said->owed) &&
+			      (lock_term_writers(said) & lost) != 0;
 
 	job_end(core, job, out,
-		has_writers && !guard_of(core, job)->is_handed ? LOCK_DONE_REFUSED
-							       : LOCK_DONE_APART);
+		may_write && !guard_of(core, job)->is_handed ? LOCK_DONE_REFUSED : LOCK_DONE_APART);
 }
 
 /* Choose the job's next step. `term` is the last decided term of its slot, and `said` is its value. */

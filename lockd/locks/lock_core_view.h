@@ -52,7 +52,8 @@
  * A copy may have the identifier, but it lacks that key:
  *  1. A key comes only by a take, and a take only to disks that have passed this check.
  *  2. Under clusterd a key goes only when a later one replaces it. So the right disks always pass.
- *  3. Each term raises `key_from` to the oldest key that its node has seen pass. So an old key on a copy soon counts no more.
+ *  3. Each term raises `key_from` to the oldest key that its node has seen pass. So an old key on a copy soon counts no more,
+ *     until the 16 bits of a key's term wrap.
  * A target that has lost its keys looks like a copy. Then every node is refused, unless GUARDED_DISK_TRUST_ID is set.
  * The first command of a lock is believed. So is the first after an operator has broken the lock, taken the disks by hand or
  * changed their URLs. An exclusion is not, for it may run on any node.
@@ -70,7 +71,7 @@
  * A holder may end its term with one that says "detached". Its package then keeps the disks and rests on no lease, so
  * no view proves its end. Only that package follows such a term, for the cluster's log starts it nowhere else before an
  * operator has vouched. An exclusion has nothing to do: the disks were that holder's alone, and no command has started
- * since. The same holds for disks that this boot has taken by hand.
+ * since. The same holds for disks that were taken by hand: in this boot, or after a term that lets no lost node write.
  *
  * Each event tells which packages run here without a term. Whatever ends a term of such a package says "detached": its detach,
  * an attempt to attach that fails, and the sweep of the next lockd. So its lock never looks free in between.

@@ -219,16 +219,17 @@ static void copy_that_cannot_reserve_is_refused(void **state)
 
 static void old_key_by_hand_proves_nothing_of_a_holder(void **state)
 {
-	enum { FREE, HANDED, HELD, DETACHED, OWES, CASES };
+	enum { FREE, OF_MEMBER, HANDED, HELD, DETACHED, OWES, CASES };
 
 	(void)state;
 	for (int it = FREE; it < CASES; it++) {
 		begin(0, 0);
 		guard.is_by_hand = 1;
 		guard.is_handed = it == HANDED;
-		said.kind = it == HANDED || it == HELD ? LOCK_HELD
-			    : it == DETACHED	       ? LOCK_DETACHED
-						       : LOCK_RELEASED;
+		said.kind = it > FREE && it <= HELD ? LOCK_HELD
+			    : it == DETACHED	    ? LOCK_DETACHED
+						    : LOCK_RELEASED;
+		said.node = it == OF_MEMBER ? 1 : 2;
 		said.owed = it == OWES ? 2 : 0;
 		job->victim = 2;
 		job->lost_in = core.view.epoch;
