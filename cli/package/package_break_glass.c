@@ -15,8 +15,8 @@
 
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
-#include "cli/lock/named.h"
 #include "cli/package/by_hand.h"
+#include "cli/package/by_hand_disks.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/copy_text_io.h"
 #include "failover/client/device_name_io.h"
@@ -51,6 +51,9 @@ static int was_claimed;
 
 /* Those that answer, but have not halted in order in their present boot. */
 static nodes_t unclean;
+
+/* The operator has vouched for guarded disks of which lockd cannot tell. */
+static int are_disks_vouched;
 
 static int file_load(const char *name, char text[PACKAGE_TEXT_MAX], struct package *package,
 		     struct err *err)
@@ -478,58 +481,25 @@ static int command_check(struct admin *admin)
 			  "lock %s: is still held on this node", admin->cli->args[0]);
 }
 
-/* lockd's entry for the package's lock; a new reference. NULL: it cannot tell. A lock that was never held refuses nothing. */
-static json_t *lock_read(void)
-{
-	enum { ANSWER_MS = 5000 };
-	json_t *locks = json_array(), *lock, *found = NULL;
-	struct err ignored = { 0 };
-	long long unread = 0;
-	const int is_whole = named_read(ANSWER_MS, locks, &unread, &ignored) == 0 && !unread;
-	size_t i;
-
-	json_array_foreach (locks, i, lock) {
-		if (member_is(lock, "name", own.name))
-			found = json_incref(lock);
-	}
-	json_decref(locks);
-	return found || !is_whole ? found : json_pack("{s:b}", "keyless", 0);
-}
-
-/* S12: the lock knows the disks of its last holder, for as long as a lock disk answers. */
+/* S12. Returns 0, RC_STATE, or RC_BUSY: only the operator can tell. */
 static int identity_check(struct admin *admin)
 {
-	int is_guarded = 0, rc = 0;
-	json_t *lock;
-
-	for (unsigned g = 0; g < applied.conf.guards_count; g++)
-		is_guarded |= strcmp(applied.conf.guards[g].lock, own.name) == 0;
-	if (!is_guarded || trusts_ids)
-		return 0;
-	lock = lock_read();
-	if (!json_object_get(lock, "keyless"))
-		admin_say(admin, "warning",
-			  "lockd cannot tell whether its disks are those of its last holder. An "
-			  "old copy of them may pass.");
-	else if (member_is_true(lock, "keyless") || member_is_true(lock, "other_ids"))
-		rc = ADMIN_FAIL(admin, RC_STATE,
-				"if each node has the right disks, add --trust-disks",
-				"package %s: a guarded disk %s", own.name,
-				member_is_true(lock, "keyless")
-					? "lacks its key here: it is a copy, or its target has "
-					  "lost the keys"
-					: "is another one here than for its last holder");
-	json_decref(lock);
-	return rc;
+	for (unsigned g = 0; g < applied.conf.guards_count && !trusts_ids; g++)
+		if (strcmp(applied.conf.guards[g].lock, own.name) == 0)
+			return by_hand_disks_check(own.name, &admin->err);
+	return 0;
 }
 
 static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 			 const struct keeper_order *order)
 {
 	const nodes_t vouched = unseen | unclean;
+	const int identity = identity_check(admin);
 	nodes_t silent_now;
 
 	/* A human may take long, so all is looked at again. */
+	if (identity && !(identity == RC_BUSY && are_disks_vouched))
+		return identity;
 	if (nodes_look(admin, &silent_now) || local_rivals_check(admin) || command_check(admin) ||
 	    disks_check(admin, &own) || aliases_check(admin))
 		return admin->err.rc;
@@ -563,10 +533,11 @@ static int recorded_start(struct admin *admin, nodes_t silent, nodes_t vouched, 
 	char more[4 * ADMIN_NAMES_BYTES];
 	int claim, rc;
 
-	snprintf(more, sizeof more, "; fenced: %s; vouched for: %s%s%s",
+	snprintf(more, sizeof more, "; fenced: %s; vouched for: %s%s%s%s",
 		 ADMIN_NAMES(admin, silent & ~vouched), ADMIN_NAMES(admin, vouched),
 		 cleared ? "; leftovers cleared away on: " : "",
-		 cleared ? ADMIN_NAMES(admin, cleared) : "");
+		 cleared ? ADMIN_NAMES(admin, cleared) : "",
+		 trusts_ids || are_disks_vouched ? "; vouched for its disks" : "");
 	by_hand_record(admin, "starts", more);
 	claim = keepers_claim(&admin->err);
 	rc = claim < 0 ? claim : claimed_start(admin, silent, text, order);
@@ -590,6 +561,7 @@ static int glass_break(struct admin *admin)
 	struct keeper_report report;
 	char text[PACKAGE_TEXT_MAX];
 	nodes_t silent, vouched;
+	int identity;
 
 	was_claimed = keepers_were_claimed();
 	/* S12: on a copy, no proof would be asked for the original. */
@@ -601,8 +573,13 @@ static int glass_break(struct admin *admin)
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package give-back",
 				  "package %s is %s on this node", name,
 				  copy_state_word(report.state));
-	if (command_check(admin) || identity_check(admin))
+	if (command_check(admin))
 		return admin->err.rc;
+	identity = identity_check(admin);
+	if (identity && identity != RC_BUSY)
+		return identity;
+	if (identity)
+		admin_say(admin, "warning", "%s.", admin->err.text);
 	admin_say(admin, "warning", "Package %s will run here without lease, watchdog or failover.",
 		  name);
 	admin_say(admin, "warning",
@@ -628,8 +605,10 @@ static int glass_break(struct admin *admin)
 	}
 	order.epoch = (uint64_t)member_number(admin->status, "epoch");
 	if (admin_consent(admin, "Take this risk?") || leftovers_vouch(admin) ||
-	    reboots_vouch(admin) || absent_prove(admin, silent, &vouched))
+	    reboots_vouch(admin) || (identity && by_hand_disks_vouch(name, &admin->err)) ||
+	    absent_prove(admin, silent, &vouched))
 		return admin->err.rc;
+	are_disks_vouched = identity != 0;
 	/* Always: the last writer may be an earlier boot of this node. */
 	if (absent_drain(admin, &applied.conf, admin->nodes & ~silent) ||
 	    recorded_start(admin, silent, vouched | unseen | unclean, text, &order) ||

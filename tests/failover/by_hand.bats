@@ -612,7 +612,7 @@ a_cannot_tell() {
 	on a cmhaltcl -f
 	# It waits for the disk.
 	nodes away data a
-	on a holdfast package break-glass -y --timeout 120 db </dev/null &>said 3>&- &
+	on a holdfast package break-glass -y --trust-disks --timeout 120 db </dev/null &>said 3>&- &
 	eventually on a pgrep -f 'lockd --by-hand take'
 	tool=$(on a pgrep -f 'lockd --by-hand take')
 	on a kill -STOP "$tool"

@@ -561,9 +561,9 @@ guards_change_behind_a() {
 	nodes stop a
 	nodes stop b
 	mv "$NODES/lock.disk" away.disk
-	on b holdfast package break-glass -y db <<<a
+	on b holdfast package break-glass -y db <<<$'same disks\na'
 	on b holdfast package give-back --stop db
-	on b holdfast package break-glass -y db <<<a
+	on b holdfast package break-glass -y db <<<$'same disks\na'
 	writes b
 	eventually grep -q 'a refused' story
 	mv away.disk "$NODES/lock.disk"
@@ -889,7 +889,7 @@ mount_pin() {
 	runs_on a
 	nodes stop b
 	nodes power off a
-	on b holdfast package break-glass -y db <<<a
+	on b holdfast package break-glass -y db <<<$'same disks\na'
 	writes b
 }
 

@@ -20,7 +20,7 @@ stops_unseen() {
 }
 
 glass_breaks() {
-	on a timeout 60 holdfast package break-glass -y db <<<b
+	on a timeout 60 holdfast package break-glass -y db <<<$'same disks\nb'
 	writes a
 	key_is_by_hand
 	nodes back lock

@@ -89,6 +89,8 @@ thin_disks() {
 		on $node ln -sfn shared/other /run/name
 		nodes restart $node lockd
 	done
+	is_other() { [[ $(on a holdfast package break-glass --preview db 2>&1) == *'is another one here'* ]]; }
+	eventually is_other
 	on a holdfast package break-glass -y --trust-disks db
 	on a cmruncl
 	eventually on a holdfast package give-back -t 30 db

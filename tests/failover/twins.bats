@@ -65,6 +65,21 @@ is_refused() { noted 'lacks its key here'; }
 		run ! on b holdfast package break-glass $option db
 		[[ $output == *'lacks its key here'*--trust-disks* ]]
 	done
+	# Without lockd, only the operator can tell.
+	nodes stop b lockd
+	run ! on b holdfast package break-glass -y db </dev/null
+	[[ $output == *'may be copies'* ]]
+	story_is 'a starts'
+}
+
+@test "break-glass looks at the disks again after its question" {
+	twins db db
+	SOURCE=/run/name db_add
+	runs_on a
+	on a cmhaltcl -f
+	{ asked 'this risk' && on b ln -sfn shared/other /run/name && echo y; } |
+		typed_into b 'holdfast package break-glass db'
+	grep 'lockd cannot tell' said
 }
 
 @test "a twin is refused as soon as GUARDED_DISK_TRUST_ID is taken back" {
@@ -92,7 +107,7 @@ is_refused() { noted 'lacks its key here'; }
 	eventually lock_is_refused b 'lacks its key here'
 	on a cmhaltcl -f
 	nodes stop b lockd
-	run ! on b holdfast package break-glass -y db
+	run ! on b holdfast package break-glass -y db <<<'same disks'
 	[[ $output == *'lockd cannot tell'*'/run/name: shows no key'* ]]
 }
 
