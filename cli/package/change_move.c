@@ -120,16 +120,17 @@ static int step_check(struct admin *admin, const json_t *step)
 	const char *missed = NULL;
 
 	FOR_EACH_NODE (n, admin_listed(admin, "members")) {
-		json_t *status;
+		json_t *status, *how;
 
 		if (strcmp(admin->names[n], node) != 0)
 			continue;
 		status = admin_status_with_disk(admin, n);
+		how = json_object_get(json_object_get(status, "unreached"), name);
 		if (misses_lock_disk(status))
 			missed = "the lock disk";
-		else if (member_is(step, "action", "start") &&
-			 json_object_get(json_object_get(status, "unreached"), name))
-			missed = "a guarded disk";
+		else if (member_is(step, "action", "start") && how)
+			missed = json_is_string(how) ? "the guarded disks that the holder has"
+						     : "a guarded disk";
 		json_decref(status);
 	}
 	if (!missed)

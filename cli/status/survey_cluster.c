@@ -219,7 +219,15 @@ static void guards_look(struct survey *survey, const json_t *report)
 	if (member_is(survey->lockd, "name", member_text(report, "name")))
 		return;
 	json_object_foreach (json_object_get(report, "unreached"), lock, how) {
-		if (strcmp(lock, "*") != 0)
+		if (strcmp(lock, "*") == 0)
+			continue;
+		if (json_is_string(how))
+			survey_find(survey, SURVEY_DEGRADED, "it is refused that lock",
+				    "on NAMES: holdfast status",
+				    "a guarded disk of %s is not the holder's there, or has lost "
+				    "its key",
+				    lock);
+		else
 			survey_find(survey, SURVEY_DEGRADED,
 				    "that lock cannot be used there; its package leaves after "
 				    "disk_timeout, which may cost a reboot",

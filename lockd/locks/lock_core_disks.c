@@ -20,12 +20,15 @@ int lock_urls_mislead(const struct lock_guard_facts *guard, uint32_t digest)
 	       !lock_disks_same(digest, guard->reserving);
 }
 
+int lock_ids_differ(const struct lock_guard_facts *guard, uint32_t digest)
+{
+	return guard->is_ready && !guard->is_handed && lock_urls_mislead(guard, digest);
+}
+
 int lock_job_has_other_ids(const struct lock_core *core, const struct lock_job *job)
 {
-	const struct lock_guard_facts *guard = lock_guard_facts(core, job->named_guard);
-
-	return core->config.is_clustered && guard->is_ready && !guard->is_handed &&
-	       lock_urls_mislead(guard, job->last_guard);
+	return core->config.is_clustered &&
+	       lock_ids_differ(lock_guard_facts(core, job->named_guard), job->last_guard);
 }
 
 /* ---- by their keys ---- */

@@ -636,6 +636,7 @@ static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
 	tick(locks);
 	lock_leases_tell(locks, now);
 	lock_view_publish(locks);
+	lock_standbys_look(locks, now);
 }
 
 static void part_dying(struct lockd *lockd)

@@ -3,7 +3,7 @@
  * lock_io.h - what the files of lockd's part for named locks share: lock_io.c runs the core,
  * lock_ops_io.c takes requests, lock_say_io.c has what clients are told, lock_list_io.c the list,
  * lock_guard_io.c the data disks, lock_old_io.c what a former lockd has left, lock_view_io.c clusterd,
- * lock_keep_io.c and lock_detached_io.c packages.
+ * lock_keep_io.c, lock_detached_io.c and lock_standby_io.c packages.
  *
  * Callers: these files.
  */
@@ -21,6 +21,16 @@ enum { LOCK_TERM_PART = 3, LOCK_KILL_PART = 6 };
 
 struct lock_list;
 
+/* The last term of a guarded lock, as read while this node has no job for it. */
+struct lock_standby {
+	uint32_t slot;
+	uint32_t reading_in; /* the incarnation in which a read is under way; 0: none */
+	mono_t look_at;	     /* when the next is due */
+	uint64_t term;	     /* 0: none is known */
+	struct lock_term said;
+	mono_t seen_at; /* our first sight of it */
+};
+
 /* The guard of a lock, and the job that it serves. */
 struct lock_guard {
 	struct lockd_locks *locks;
@@ -31,6 +41,7 @@ struct lock_guard {
 	struct lock_keys keys[GUARD_DISKS_MAX]; /* of its struct lock_guard_facts */
 	struct err why;				/* of LOCK_WHY_GUARD */
 	unsigned missing; /* of LOCK_TOLD_GUARD: a disk that does not answer */
+	struct lock_standby standby;
 };
 
 /* A job of the core, and who asked for it. */
@@ -218,6 +229,13 @@ void lock_detached_remove(struct lockd_locks *locks, const char *name);
 void lock_detached_end(struct lockd_locks *locks, const char *name);
 /* Once an interval: forget those whose control group is gone. */
 void lock_detached_look(struct lockd_locks *locks);
+
+/* ---- lock_standby_io.c ---- */
+
+/* Once an interval: read the terms that are due. */
+void lock_standbys_look(struct lockd_locks *locks, mono_t now);
+/* Does another member hold the lock of guard `g`, on other disks than ours? Call lock_guards_look() first. */
+int lock_standby_is_misled(const struct lockd_locks *locks, unsigned g);
 
 /* ---- lock_waive_io.c ---- */
 

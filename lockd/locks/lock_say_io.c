@@ -101,8 +101,7 @@ void lock_put_disks(struct lockd_locks *locks, json_t *object, const struct lock
 		return;
 	json_object_set_new(object, "keyless",
 			    json_boolean(lock_key_lacks(guard, digest, said->key_from)));
-	json_object_set_new(object, "other_ids",
-			    json_boolean(!guard->is_handed && lock_urls_mislead(guard, digest)));
+	json_object_set_new(object, "other_ids", json_boolean(lock_ids_differ(guard, digest)));
 }
 
 void lock_put_verdict(struct lockd_locks *locks, json_t *object, uint32_t slot, uint64_t term,

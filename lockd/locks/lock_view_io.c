@@ -68,6 +68,8 @@ static json_t *unreached_make(const struct lockd_locks *locks)
 	for (unsigned g = 0; g < locks->guards_count; g++) {
 		const struct guard *guard = locks->guards[g].guard;
 
+		if (lock_standby_is_misled(locks, g))
+			json_object_set_new(names, guard->lock, json_string("other disks"));
 		for (unsigned d = 0; d < guard->units_count; d++)
 			if (!pr_io_facts(guard->units[d].io)->paths_up || guard->file.fd < 0 ||
 			    (!locks->guards[g].job &&

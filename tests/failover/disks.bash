@@ -85,4 +85,5 @@ named() {
 	eventually guards_name b
 }
 
+lacks_disk() { db_says "$1" ".nodes[] | select(.name == \"$1\") | .lacks == \"disk\""; }
 lock_is_refused() { [[ $(on "$1" holdfast lock run --wait 5 db -- true 2>&1) == *"$2"* ]]; }

@@ -14,13 +14,17 @@ runs_misnamed() {
 }
 
 is_decided() { grep -q 'lead to other disks here' db.log || grep -q 'b starts' story; }
-move() { on a holdfast package move db b || is_decided; }
+start_on_b() { on a holdfast package start db -n b || is_decided; }
 b_is_refused() { eventually is_decided && ! grep 'b starts' story; }
 
 move_after_restart_is_refused() {
 	nodes restart a lockd
 	eventually holds_lock a
-	eventually move
+	eventually lacks_disk b
+	run ! on a holdfast package move db b
+	story_is 'a starts'
+	on a holdfast package stop db
+	eventually start_on_b
 	b_is_refused
 	runs_on a
 }

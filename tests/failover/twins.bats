@@ -35,18 +35,34 @@ is_refused() { noted 'lacks its key here'; }
 	nothing_is_lost b
 }
 
-@test "status tells of a twin, and a move to it comes back, also after a restart of the holder's lockd" {
+@test "status tells of a twin, and no move stops the package for it, also after a restart of the holder's lockd" {
 	runs_beside_twin
 	eventually status_says b 'a data disk lacks its key'
 	run ! status_says a 'lacks its key'
 	nodes restart a lockd
 	eventually holds_lock a
 	eventually db_says a .settled
+	eventually lacks_disk b
+	eventually status_says a "a guarded disk of db is not the holder's there"
 	run ! on a holdfast package move db b
+	[[ $output == *'lockd on b does not reach'* ]]
+	story_is 'a starts'
+	# The lock refuses by itself, where nobody holds it.
+	on a holdfast package stop db
+	eventually lock_is_refused b 'lacks its key here'
+	on b ln -sfn shared/db /run/name
+	nodes restart b lockd
+	eventually on a holdfast package start db -n a
+	eventually on a holdfast package move db b
+	nothing_is_lost b
+}
+
+@test "a twin that the planner knows still gets its try when the holder dies" {
+	runs_beside_twin
+	eventually lacks_disk b
+	nodes power off a
 	is_refused
-	runs_on a
-	story_is 'a starts,a starts'
-	nothing_is_lost a
+	story_is 'a starts'
 }
 
 @test "an old key on a twin does not count" {
