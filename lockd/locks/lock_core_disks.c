@@ -126,10 +126,13 @@ void lock_job_name_disks(const struct lock_core *core, struct lock_job *job)
 	value->is_unused = job->victim && core->config.is_clustered &&
 			   !lock_urls_same(job->last_guard, guard->seen);
 	job->is_first_key = 0;
-	if (!guard->keyed || (job->victim && !due)) {
+	if (!guard->keyed) {
 		value->key_from = 0;
 	} else if (due) {
 		value->key_from = key_oldest(guard, due) ?: due;
+	} else if (job->victim) {
+		value->key_from = lock_urls_same(job->last_guard, guard->seen) ? job->last_key_from
+									       : 0;
 	} else if (guard->keeps_key) {
 		value->key_from = pr_key_incarnation(guard->key);
 	} else {

@@ -148,7 +148,9 @@ static void first_command_is_believed_and_no_exclusion(void **state)
 		said.known += it / 2 == OTHER_URLS ? 2 : 0;
 		guard.is_handed = it / 2 == HANDED;
 		job->victim = it % 2 ? 2 : 0;
-		assert_int_equal(claimed_from(), job->victim ? 0 : TERM + 1);
+		assert_int_equal(claimed_from(), !job->victim	   ? TERM + 1
+						 : guard.is_handed ? FROM
+								   : 0);
 	}
 }
 
