@@ -16,8 +16,8 @@ enum { PATIENCE_MS = 4000, AGAIN_MS = 200 };
 
 #define TRUST_NEXT "if each node has the right disks, add --trust-disks"
 
-/* S1: `lock` is NULL, or lacks both members, where lockd cannot compare. */
-static int lock_judge(const char *name, const json_t *lock, struct err *err)
+/* S1: `lock` is NULL, or lacks both members, where lockd cannot compare. `cause` then says why. */
+static int lock_judge(const char *name, const json_t *lock, const char *cause, struct err *err)
 {
 	if (member_is_true(lock, "keyless"))
 		return err_set(err, RC_STATE, TRUST_NEXT,
@@ -30,19 +30,22 @@ static int lock_judge(const char *name, const json_t *lock, struct err *err)
 			"package %s: a guarded disk is another one here than for its last holder",
 			name);
 	if (!json_object_get(lock, "keyless"))
-		return err_set(
-			err, RC_BUSY, "try again",
-			"lockd cannot tell whether the disks of %s are those of its last holder",
-			name);
+		return err_set(err, RC_BUSY, "try again",
+			       "lockd cannot tell whether the disks of %s are those of its last "
+			       "holder (%.200s)",
+			       name, cause);
 	return 0;
 }
 
 static int lockd_ask(const char *name, struct err *err)
 {
 	json_t *locks = json_array(), *lock, *found = NULL;
-	struct err ignored = { 0 };
+	struct err why = { 0 };
 	long long unread = 0;
-	const int is_whole = named_read(PATIENCE_MS, locks, &unread, &ignored) == 0 && !unread;
+	const int is_whole = named_read(PATIENCE_MS, locks, &unread, &why) == 0 && !unread;
+	const char *cause = why.rc   ? why.text
+			    : unread ? "the lock disk does not answer"
+				     : "a guarded disk is away, or is not yet given back";
 	size_t i;
 	int rc;
 
@@ -50,7 +53,7 @@ static int lockd_ask(const char *name, struct err *err)
 		if (member_is(lock, "name", name))
 			found = lock;
 	}
-	rc = is_whole && !found ? 0 : lock_judge(name, found, err);
+	rc = is_whole && !found ? 0 : lock_judge(name, found, cause, err);
 	json_decref(locks);
 	return rc;
 }

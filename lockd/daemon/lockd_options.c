@@ -100,7 +100,7 @@ void lockd_options_help(FILE *file)
 		"Usage: lockd --disk URL [--disk URL...] --node N [OPTION...]\n"
 		"       lockd --cluster [OPTION...]\n"
 		"       lockd --free DEVICE...\n"
-		"       lockd --by-hand take|check|release LOCK [DISK]...\n"
+		"       lockd --by-hand take|check|release [--trust-disks] LOCK [DISK]...\n"
 		"\n"
 		"The daemon of a node's shared disks: heartbeat, mailbox, claims, named locks.\n"
 		"\n"

@@ -95,7 +95,7 @@ is_refused() { noted 'lacks its key here'; }
 	on a cmhaltcl -f
 	{ asked 'this risk' && on b ln -sfn shared/other /run/name && echo y; } |
 		typed_into b 'holdfast package break-glass db'
-	grep 'lockd cannot tell' said
+	grep 'lockd cannot tell.*(a guarded disk is away' said
 }
 
 @test "a twin is refused as soon as GUARDED_DISK_TRUST_ID is taken back" {
