@@ -64,9 +64,11 @@ static enum why fault_bar(const struct item *item, unsigned node)
 {
 	const struct copy *copy = &item->state->copies[node];
 
-	if (copy->failures && copy->failures >= item->package->threshold)
-		return copy_is_barred_by_reset(copy) ? WHY_RESET : WHY_THRESHOLD;
-	return copy->lacks == FAILURE_VALUE ? WHY_NO_VALUE : WHY_NONE;
+	if (!copy->failures || copy->failures < item->package->threshold)
+		return copy->lacks == FAILURE_VALUE ? WHY_NO_VALUE : WHY_NONE;
+	if (copy_is_barred_by_reset(copy))
+		return WHY_RESET;
+	return copy->failure == FAILURE_LOCK ? WHY_REFUSED : WHY_THRESHOLD;
 }
 
 static enum why start_bar(const struct plan_world *world, const struct item *item, unsigned node)
