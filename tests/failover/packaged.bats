@@ -324,6 +324,19 @@ db_with_bad_stop() {
 	started 'db a,db localhost'
 }
 
+@test "S12: a host's name becomes that of the node only with quorum" {
+	eventually test -s "$NODES/b/state/node-name"
+	on a cmhaltcl -f
+	rm "$NODES/b/state/node-name"
+	nodes restart b clusterd
+	await b '.state == "halted"'
+	# Its ticks have had their turns.
+	await b ".clock.boot_us > $(status_of b '.clock.boot_us + 2000000')"
+	[ ! -e "$NODES/b/state/node-name" ]
+	on a cmruncl
+	eventually test -s "$NODES/b/state/node-name"
+}
+
 @test "S12: packaged is the node of its clusterd, whatever the machine calls itself now" {
 	package db
 	runs_on a db

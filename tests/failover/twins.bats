@@ -98,6 +98,17 @@ is_refused() { noted 'lacks its key here'; }
 	grep 'lockd cannot tell.*(a guarded disk is away' said
 }
 
+@test "S1: break-glass takes a lock that it cannot read for none that was never held" {
+	cluster 2 --packages --shared db --lock tgtd --watchdog 60
+	db_add
+	runs_on a
+	on a cmhaltcl -f
+	nodes away lock b
+	run ! on b holdfast package break-glass -y db </dev/null
+	[[ $output == *'lockd cannot tell'*'may be copies'* ]]
+	story_is 'a starts'
+}
+
 @test "a twin is refused as soon as GUARDED_DISK_TRUST_ID is taken back" {
 	twins db other '1a GUARDED_DISK_TRUST_ID yes'
 	SOURCE=/run/name db_add
