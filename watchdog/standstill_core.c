@@ -75,6 +75,17 @@ static void window_add(struct standstill_core *core, mono_t boot, int64_t lead_n
 
 /* ---- steps ---- */
 
+/* The kernel slews by less than an eighth. More is a delay between the readings of its two clocks. */
+static void slew_note(struct standstill_core *core, const struct standstill_reading *reading)
+{
+	const int64_t gain_ns = reading->raw_ns - core->last.raw_ns;
+	const int64_t most_ns = (reading->boot.ns - core->last.boot.ns) / 8;
+
+	if (core->last.boot.ns && gain_ns > 0)
+		core->slowed_ns += gain_ns < most_ns ? gain_ns : most_ns;
+	core->last = *reading;
+}
+
 /* The last rows of the table in the header. */
 static int rtc_was_set(struct standstill_core *core, mono_t boot, int64_t wall_ns, int64_t apart_ns,
 		       int64_t gain_ns)
@@ -94,12 +105,14 @@ static int rtc_was_set(struct standstill_core *core, mono_t boot, int64_t wall_n
 
 int64_t standstill_core_step(struct standstill_core *core, const struct standstill_reading *reading)
 {
-	int64_t lead_ns, wall_ns, gain_ns, stood_ns = 0;
+	int64_t lead_ns, apart_ns, wall_ns, gain_ns, stood_ns = 0;
 	int is_odd;
 
 	if (!reading_is_sane(reading))
 		return 0;
-	lead_ns = reading->outside_s * NS_PER_S - reading->boot.ns;
+	slew_note(core, reading);
+	lead_ns = reading->outside_s * NS_PER_S - reading->boot.ns - core->slowed_ns;
+	apart_ns = reading->outside_s * NS_PER_S - reading->realtime_ns;
 	wall_ns = reading->realtime_ns - reading->boot.ns;
 	gain_ns = lead_ns - least_lead(core, reading->boot);
 	is_odd = !core->seen || gain_ns > AHEAD_MAX_NS || core->lead_ns - lead_ns > AHEAD_MAX_NS;
@@ -111,7 +124,7 @@ int64_t standstill_core_step(struct standstill_core *core, const struct standsti
 	core->doubted = 0;
 	if (is_odd) {
 		if (core->seen && gain_ns > AHEAD_MAX_NS &&
-		    !rtc_was_set(core, reading->boot, wall_ns, lead_ns - wall_ns, gain_ns))
+		    !rtc_was_set(core, reading->boot, wall_ns, apart_ns, gain_ns))
 			stood_ns = gain_ns;
 		memset(core->buckets, 0, sizeof core->buckets);
 		core->seen = 1;

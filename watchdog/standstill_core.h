@@ -20,6 +20,12 @@
  * Each lead is compared with the smallest one of the last STANDSTILL_WINDOW_S. So short pauses add
  * up until they are seen. After a standstill is told, the comparison starts anew.
  *
+ * ---- A clock that is slewed ----
+ *
+ * A time daemon may slow CLOCK_BOOTTIME by a tenth, to correct a wall clock that is ahead. The RTC then gains too.
+ * CLOCK_MONOTONIC_RAW is never slewed, and stands still in a pause. So what it has gained is taken off the lead.
+ * What it loses is not added: then the daemon may be right, and the raw clock wrong.
+ *
  * ---- A pause, or somebody has set the RTC? ----
  *
  * Two facts tell them apart:
@@ -95,6 +101,7 @@ struct standstill_reading {
 	mono_t boot;	     /* CLOCK_BOOTTIME, after the RTC was read */
 	int64_t outside_s;   /* the RTC, whole seconds since 1970 */
 	int64_t realtime_ns; /* CLOCK_REALTIME, after the RTC was read */
+	int64_t raw_ns;	     /* CLOCK_MONOTONIC_RAW less CLOCK_MONOTONIC */
 };
 
 struct standstill_core {
@@ -106,7 +113,9 @@ struct standstill_core {
 		int used;
 		int64_t number, least_ns;
 	} buckets[STANDSTILL_BUCKETS];
-	int doubted; /* the last reading was out of line */
+	struct standstill_reading last; /* believed or not; zeros: none */
+	int64_t slowed_ns;		/* all that slewing has taken from CLOCK_BOOTTIME */
+	int doubted;			/* the last reading was out of line */
 	int64_t doubt_ns;
 	int nudged; /* a setting by a few seconds was seen, at nudged_at */
 	mono_t nudged_at;

@@ -114,17 +114,24 @@ static int64_t seconds_parse(const char *text)
 	return seconds;
 }
 
+static int64_t clock_ns(clockid_t clock)
+{
+	struct timespec now;
+
+	clock_gettime(clock, &now);
+	return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
+}
+
 static int reading_take(struct standstill_reading *reading)
 {
 	mono_t before = device_clock();
-	struct timespec wall;
 	char text[24];
 	ssize_t got = pread(clock_fd, text, sizeof text - 1, 0);
 	int was_faulty = faulty;
 
 	reading->boot = device_clock();
-	clock_gettime(CLOCK_REALTIME, &wall);
-	reading->realtime_ns = (int64_t)wall.tv_sec * 1000000000 + wall.tv_nsec;
+	reading->realtime_ns = clock_ns(CLOCK_REALTIME);
+	reading->raw_ns = clock_ns(CLOCK_MONOTONIC_RAW) - clock_ns(CLOCK_MONOTONIC);
 	text[got > 0 ? got : 0] = '\0';
 	reading->outside_s = seconds_parse(text);
 	looked = 1;

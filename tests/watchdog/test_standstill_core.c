@@ -148,9 +148,9 @@ static void other_steps_are_no_pause(void **state)
 static void broken_readings_are_none(void **state)
 {
 	static const struct standstill_reading bad[] = {
-		{ { 2000000000 }, -1, NOON * 1000000000 },
-		{ { 2000000000 }, INT64_MAX, NOON * 1000000000 },
-		{ { 2000000000 }, NOON, INT64_MIN },
+		{ { 2000000000 }, -1, NOON * 1000000000, 0 },
+		{ { 2000000000 }, INT64_MAX, NOON * 1000000000, 0 },
+		{ { 2000000000 }, NOON, INT64_MIN, 0 },
 	};
 	struct standstill_core core = { 0 }, before;
 
@@ -366,6 +366,39 @@ static void rounding_is_no_pause(void **state)
 			}
 }
 
+/* For two minutes the RTC gains so much on CLOCK_BOOTTIME in each second, and the raw clock so much. */
+static int64_t slewed_ms(int64_t rtc_gain_ms, int64_t raw_gain_ms, int64_t pause_ms)
+{
+	struct standstill_core core = { 0 };
+	int64_t stood_ns = 0;
+
+	for (int64_t s = 1; s <= 120; s++) {
+		struct standstill_reading reading = reading_of(
+			s * 1000, s * (1000 + rtc_gain_ms) + (s > 90 ? pause_ms : 0),
+			s * 1000 + 30000);
+		int64_t step_ns;
+
+		reading.raw_ns = (5000 + s * raw_gain_ms) * MONO_NS_PER_MS;
+		while ((step_ns = standstill_core_step(&core, &reading)) == STANDSTILL_AGAIN)
+			continue;
+		stood_ns += step_ns;
+	}
+	return stood_ns / MONO_NS_PER_MS;
+}
+
+static void slewing_is_no_pause_and_hides_none(void **state)
+{
+	(void)state;
+	assert_int_equal(slewed_ms(111, 111, 0), 0);
+	assert_int_equal(slewed_ms(-91, -91, 0), 0);
+	assert_in_range(slewed_ms(111, 111, 4000), 2500, 5500);
+	/* The raw clock is wrong, and the daemon corrects that. */
+	assert_int_equal(slewed_ms(0, -91, 0), 0);
+	assert_in_range(slewed_ms(0, 111, 4000), 2500, 5500);
+	/* No kernel slews so fast. */
+	assert_true(slewed_ms(1000, 1000, 0) > 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -382,6 +415,7 @@ int main(void)
 		cmocka_unit_test(short_pauses_add_up),
 		cmocka_unit_test(window_ends),
 		cmocka_unit_test(rounding_is_no_pause),
+		cmocka_unit_test(slewing_is_no_pause_and_hides_none),
 	};
 
 	return cmocka_run_group_tests_name("standstill_core", tests, NULL, NULL);

@@ -110,3 +110,15 @@ def rtc_set(lab):
     lab.check(not any("stood still" in line.text for line in node.daemon.lines),
               "no standstill was told")
     db.leave()
+
+
+@case("a time daemon slows the clock as far as the kernel lets it: nothing happens", bound=150)
+def slewed(lab):
+    node = Node(lab)
+    node.start("--timeout 4")
+    db = node.client(deadline=2.0, every=0.4)
+    node.guest.run("adjtimex -q -t 9000")
+    node.guest.stays_up(45)
+    lab.check(not any("stood still" in line.text for line in node.daemon.lines),
+              "no standstill was told")
+    db.leave()
