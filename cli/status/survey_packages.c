@@ -262,7 +262,8 @@ static void daemons_look(struct survey *survey, json_t *heres)
 		survey_find(
 			survey, SURVEY_DEGRADED,
 			"no package moves from or to there, and what is shown may be out of date",
-			"let NAMES reach the other nodes by TCP, or halt it",
+			"let NAMES reach the other nodes by TCP, or halt it; if state folders are "
+			"full, make room",
 			"it cannot write to the log");
 	}
 }

@@ -65,7 +65,9 @@ int turn_is_stuck(void)
 
 const char *turn_unwritten(void)
 {
-	return refusals.is_told ? refusals.last.text : NULL;
+	if (refusals.is_told)
+		return refusals.last.text;
+	return packaged.world.is_quorate && turn_is_stuck() ? "the log confirms nothing" : NULL;
 }
 
 int turn_is_due(mono_t when)
