@@ -182,6 +182,27 @@ int keeper_link_make(const char *name, const char *text, const char *path)
 	return 0;
 }
 
+int keeper_mark_make(const char *name, const char *path)
+{
+	char spare[PATH_MAX];
+
+	if (mknod(path, S_IFREG | 0644, 0) == 0 || errno == EEXIST)
+		return 0;
+	if (errno != ENOSPC)
+		return -1;
+	/* A rename frees nothing that another program could take first. */
+	for (unsigned i = 0; i < RESERVE_INODES; i++)
+		if (rename(inode_path(spare, name, i), path) == 0)
+			return 0;
+	errno = ENOSPC;
+	return -1;
+}
+
+int keeper_room_make(const char *name)
+{
+	return inode_spend(name) + reserve_spend(name, 0);
+}
+
 static int file_put(const char *name, const char *file, const char *text)
 {
 	char path[PATH_MAX], fresh[PATH_MAX + 16];

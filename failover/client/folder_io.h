@@ -75,6 +75,12 @@ int keeper_lacks_room(const char *folder);
 /* symlink(2), if need be with room that the package has set aside. */
 int keeper_link_make(const char *name, const char *text, const char *path);
 
+/* Make an empty file, if need be of an inode that the package has set aside. 0, or -1 with errno. */
+int keeper_mark_make(const char *name, const char *path);
+
+/* Give up one page and one inode of what the package has set aside. Returns 0 if nothing was left. */
+int keeper_room_make(const char *name);
+
 /* 0, or -1 with errno. The second takes the reference. */
 int keeper_file_put(const char *name, const char *file, const char *text);
 int keeper_record_put(const char *name, const char *file, json_t *record);

@@ -276,7 +276,8 @@ static void start(struct local *local, unsigned p, const char *why)
 		machine_read(local->name);
 		return;
 	}
-	local->report = (struct keeper_report){ .failure = FAILURE_START_HERE };
+	/* Nothing has run, so nothing is worth a reset. */
+	local->report = (struct keeper_report){ .failure = FAILURE_START_HERE, .is_spared = 1 };
 	snprintf(local->report.text, sizeof local->report.text, "%.255s", err.text);
 	machine_report_tell(local);
 }

@@ -9,6 +9,7 @@
 
 #include "failover/client/added_io.h"
 #include "failover/client/address_io.h"
+#include "failover/client/folder_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/file.h"
 
@@ -74,6 +75,16 @@ static int detach(const struct keeper *keeper, const struct resource *resource, 
 	return check(keeper, resource, err) ?: address_start(resource, ADDRESS_LASTING, err);
 }
 
+/* The package runs, so a full /run must not fail it. */
+static int attach(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	const int rc = start(keeper, resource, err);
+
+	return rc == RC_INTERNAL && keeper_room_make(keeper->package->name)
+		       ? start(keeper, resource, err)
+		       : rc;
+}
+
 const struct resource_driver address_driver = { .needs = needs,
 						.validate = validate,
 						.start = start,
@@ -81,4 +92,4 @@ const struct resource_driver address_driver = { .needs = needs,
 						.stop = stop,
 						.defer = defer,
 						.detach = detach,
-						.attach = start };
+						.attach = attach };

@@ -112,7 +112,7 @@ int unit_boot_check(const char *name, struct err *err);
 int undo_is_needed(const char *name, struct err *err);
 
 /* Have systemd keep the mark of such a unit, and of no other. Mark it if it is active. That may reload systemd. */
-int undo_watch(const char *name, struct err *err);
+int undo_watch(const struct keeper *keeper, const char *name, struct err *err);
 
 /* Is it marked? For a unit that is down, this means that its start has not been undone. */
 int undo_is_owed(const char *name);

@@ -283,9 +283,10 @@ static int name_start(const char *name, struct err *err)
 
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
+	struct err why;
 	int rc;
 
-	if (unit_validate(keeper, unit, err) || undo_watch(unit->name, err))
+	if (unit_validate(keeper, unit, err) || undo_watch(keeper, unit->name, err))
 		return RC_UNSUPPORTED;
 	rc = permits_give(keeper, unit, err) ?: named_triggers_start(keeper, unit, err);
 	if (!rc) {
@@ -294,6 +295,8 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	}
 	for (; rc == CHECK_UNREACHED; rc = unit_check(keeper, unit, err))
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	if (!rc && !undo_is_owed(unit->name) && undo_watch(keeper, unit->name, &why))
+		keeper_say("unit %s: %s", unit->name, why.text);
 	parts_learn(keeper, unit);
 	if (rc)
 		journal_quote(unit->name);
@@ -507,7 +510,7 @@ static int starters_stop(const struct keeper *keeper, const struct resource *uni
 static int alone_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	/* Its file may have changed since its start. An error here must not keep it running. */
-	if (undo_watch(unit->name, err))
+	if (undo_watch(keeper, unit->name, err))
 		keeper_say("unit %s: %s", unit->name, err->text);
 	for (int round = 0; round < 2; round++) {
 		if (starters_stop(keeper, unit, err) ||
@@ -572,7 +575,7 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 			continue;
 		if (keeper_lacks(keeper->package->name, STRAY_UNIT))
 			undo_forget(it->name);
-		if (unit_validate(keeper, it, &why) || undo_watch(it->name, &why))
+		if (unit_validate(keeper, it, &why) || undo_watch(keeper, it->name, &why))
 			return err_set(err, why.rc, why.next, "unit %.100s: %s", it->name,
 				       why.text);
 	}

@@ -5,6 +5,7 @@
  * A unit that remains after its exit may have added an address or an export. No process shows that. systemd skips ExecStop=
  * in many ways, and forgets how it has ended. So a drop-in adds two commands: the last of the start makes a file, the mark,
  * and the last of the stop removes it. systemd gets to that one only if all commands before it have succeeded.
+ * The first command fails silently in a full /run. So the keeper marks an active unit too, after its start and before its stop.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -12,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "failover/client/folder_io.h"
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
@@ -37,11 +39,14 @@ static const char *mark_path(const char *name, char path[PATH_MAX])
 	return path;
 }
 
+/* S1: this call has found an active unit that it could not mark. So no missing mark proves anything. */
+static int has_failed_to_mark;
+
 int undo_is_owed(const char *name)
 {
 	char path[PATH_MAX];
 
-	return access(mark_path(name, path), F_OK) == 0;
+	return has_failed_to_mark || access(mark_path(name, path), F_OK) == 0;
 }
 
 void undo_forget(const char *name)
@@ -130,7 +135,7 @@ static int drop_in_set(const char *name, int is_wanted, struct err *err)
 		       : 0;
 }
 
-int undo_watch(const char *name, struct err *err)
+int undo_watch(const struct keeper *keeper, const char *name, struct err *err)
 {
 	char path[PATH_MAX];
 	struct stop stop;
@@ -142,10 +147,12 @@ int undo_watch(const char *name, struct err *err)
 		return stop.has_unmark ? drop_in_set(name, 0, err) : 0;
 	rc = folder_make(MARKS, FOLDER_UNLISTED);
 	/* It may have started without the drop-in. */
-	if (!rc && !undo_is_owed(name) &&
-	    (strstr(stop.shown, "\nActiveState=active\n") ||
-	     strstr(stop.shown, "\nActiveState=reloading\n")))
-		rc = mknod(mark_path(name, path), S_IFREG | 0644, 0) ? -errno : 0;
+	if (strstr(stop.shown, "\nActiveState=active\n") ||
+	    strstr(stop.shown, "\nActiveState=reloading\n")) {
+		if (!rc && keeper_mark_make(keeper->package->name, mark_path(name, path)))
+			rc = -errno;
+		has_failed_to_mark |= rc != 0;
+	}
 	if (rc)
 		return file_failed(MARKS, rc, err);
 	if (!stop.ends_by_unmark && (drop_in_set(name, 1, err) || stop_show(name, &stop, err)))

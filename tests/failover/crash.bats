@@ -36,6 +36,15 @@ lacks() { on "$1" test ! -e "/etc/holdfast/$2"; }
 is_told() { [[ $(on b holdfast status) == *'agent other-agent: it has outlasted a crash of a'* ]]; }
 is_untold() { ! is_told; }
 
+@test "S5: an agent that must be stopped after a crash does not start without its record" {
+	cluster 2 --packages --watchdog 60
+	flag_add own --set agent_after_crash=stop --node a
+	on a holdfast package stop own
+	on a mount --bind -o ro /var/lib/holdfast/packages /var/lib/holdfast/packages
+	run ! on a holdfast package start own
+	lacks a own
+}
+
 @test "S5: the next boot stops an agent that is known to act locally, and tells of any other" {
 	cluster 2 --packages --bmc --watchdog 60 --set 'POWER_ON_AFTER_FENCE no' --set 'MEMBER_TIMEOUT 5s'
 	on a holdfast package add link --agent ocf:heartbeat:symlink,link=/etc/holdfast/link,target=/etc/passwd

@@ -852,12 +852,32 @@ mount_pin() {
 	eventually status_says a 'its disk /dev/shared/db is mounted on b too'
 }
 
-@test "status tells of a standby without room" {
+@test "status tells of a standby without room, and a start there costs no node" {
 	cluster 2 --packages
-	on a holdfast package add db --node a --node b -- sleep 900
+	on a holdfast package add db --node a --node b --set node_fail_fast_enabled=yes -- sleep 900
 	on b mount -t tmpfs -o size=64k,mode=711 small /run/holdfast/packages
 	run -1 on a holdfast status
 	[[ $output == *'no room for a package'*'on b: see df'* ]]
+	run ! on a holdfast package move db b
+	eventually db_says a '.state == "running" and .on == ["a"] and .nodes[1].failure == "start here"'
+	run ! grep 'resets itself' "$NODES/log"
+}
+
+@test "a detached package is attached though /run has filled up" {
+	cluster 2 --packages --watchdog 60
+	on a cmhaltnode
+	nodes stop a
+	on a mount -t tmpfs -o size=8m,mode=755 small /run/holdfast
+	nodes start a
+	on a cmrunnode
+	eventually on a holdfast package add db --node a --node b --address=10.13.1.5{0..5} -- sleep 900
+	eventually db_says b '.on == ["a"] and .settled'
+	service=$(on a pgrep -xf 'sleep 900')
+	on a cmhaltnode -d
+	run ! on a sh -c 'cat /dev/zero >/run/holdfast/fill'
+	on a cmrunnode
+	eventually db_says b '.state == "running" and .settled'
+	[ "$(on a pgrep -xf 'sleep 900')" = "$service" ]
 }
 
 @test "a daemon without room for its socket ends so that systemd tries again" {

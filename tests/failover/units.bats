@@ -455,6 +455,47 @@ teardown_file() {
 	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
 }
 
+# hungry_runs: another program takes each free inode of /run, from the start of the unit on
+hungry_runs() {
+	unit hungry Type=oneshot RemainAfterExit=yes ExecStop=/bin/false \
+		"ExecStart=/bin/sh -c 'touch $T/begun; until test -e $T/full; do sleep 0.05; done'"
+	inside systemctl daemon-reload
+	inside mount -o remount,nr_inodes=2500 /run
+	start 'systemd_unit hungry'
+	eventually test -e "$T/begun"
+	inside mkdir /run/fill
+	inside setsid -f timeout 100 /usr/bin/python3 -S -c 'if 1:
+		import os, sys, time
+		while os.path.isdir("/run/fill"):
+			try:
+				os.mknod(f"/run/fill/{time.time_ns()}")
+			except OSError:
+				open(sys.argv[1], "w").close()
+				time.sleep(0.002)' "$T/full" &>/dev/null 3>&-
+	await 'running*'
+}
+
+hunger_ends() { inside sh -c 'mv /run/fill /run/filled && rm -r /run/filled; mount -o remount,nr_inodes=1000000 /run'; }
+
+@test "S11: so it does if /run had no inode for its mark" {
+	hungry_runs
+	run inside test -e /run/holdfast/units/started/hungry.service
+	hunger_ends
+	[ "$status" = 0 ]
+	halt '* halt'
+}
+
+@test "S1: so does a unit that cannot be marked" {
+	start 'systemd_unit tidy'
+	await 'running*'
+	inside mount -t tmpfs -o nr_inodes=1 none /run/holdfast/units/started
+	ask tell halted
+	run await 'halted * halt ended*'
+	inside umount /run/holdfast/units/started
+	inside rm -f /run/tidied /run/holdfast/units/started/tidy.service
+	[ "$status" = 0 ]
+}
+
 @test "S11: so does a unit whose file has gone, but not one that has failed to start" {
 	start 'systemd_unit unborn'
 	await 'halted start* none ended*'
