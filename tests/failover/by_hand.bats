@@ -437,6 +437,19 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	nodes ask a packages-by-hand | jq -e '.names == []'
 }
 
+@test "S5: a start by hand is on record though the state folder is full" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	nodes stop a packaged
+	on a mount -t tmpfs -o size=256k,mode=700 full /var/lib/holdfast/packages
+	on a cp "$NODES/a/state/packages/db.conf" /var/lib/holdfast/packages
+	run ! on a dd if=/dev/zero of=/var/lib/holdfast/packages/.fill
+	on a holdfast package break-glass -y db </dev/null
+	[ "$(on a stat -c %s /var/lib/holdfast/packages/db.by-hand)" = 0 ]
+}
+
 @test "S1: a claim of a halted node outlasts its silence" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900

@@ -140,6 +140,17 @@ few_inodes() {
 	halt 'service none'
 }
 
+@test "and a mount still gets its mark" {
+	few_inodes
+	script gate '[ "$1" != start ] || { set -- gate; '"$UNTIL_TOLD"'; }'
+	start "external_pre_script $T/gate" 'fs_name one' 'fs_type tmpfs' "fs_directory /run/$P.one"
+	eventually trace_is 'gate start'
+	inodes_take
+	touch "$T/gate.go"
+	await 'running*'
+	halt
+}
+
 @test "without inodes in /run the exit status of a script still counts" {
 	few_inodes
 	script bad '[ "$1" != start ] || { set -- bad; '"$UNTIL_TOLD"'; exit 1; }'
