@@ -186,13 +186,13 @@ int keeper_mark_make(const char *name, const char *path)
 {
 	char spare[PATH_MAX];
 
-	if (mknod(path, S_IFREG | 0644, 0) == 0 || errno == EEXIST)
+	if (mknod(path, S_IFREG, 0) == 0 || errno == EEXIST)
 		return 0;
 	if (errno != ENOSPC)
 		return -1;
 	/* A rename frees nothing that another program could take first. */
 	for (unsigned i = 0; i < RESERVE_INODES; i++)
-		if (rename(inode_path(spare, name, i), path) == 0)
+		if (chmod(inode_path(spare, name, i), 0) == 0 && rename(spare, path) == 0)
 			return 0;
 	errno = ENOSPC;
 	return -1;

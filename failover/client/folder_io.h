@@ -75,7 +75,8 @@ int keeper_lacks_room(const char *folder);
 /* symlink(2), if need be with room that the package has set aside. */
 int keeper_link_make(const char *name, const char *text, const char *path);
 
-/* Make an empty file, if need be of an inode that the package has set aside. 0, or -1 with errno. */
+/* Make an empty file of mode 0 unless there is one, if need be of an inode that the package has set aside.
+ * 0, or -1 with errno. */
 int keeper_mark_make(const char *name, const char *path);
 
 /* Give up one page and one inode of what the package has set aside. Returns 0 if nothing was left. */

@@ -27,10 +27,16 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 
 static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
+	const enum address_life life = keeper->order.is_by_hand ? ADDRESS_LASTING : ADDRESS_LEASED;
+	int rc;
+
 	if (added_forget(resource->name, err))
 		return err->rc;
-	return address_start(resource, keeper->order.is_by_hand ? ADDRESS_LASTING : ADDRESS_LEASED,
-			     err);
+	rc = address_start(resource, life, err);
+	/* Its record needs room in /run. */
+	if (rc == RC_INTERNAL && keeper_room_make(keeper->package->name))
+		rc = address_start(resource, life, err);
+	return rc;
 }
 
 static int check(const struct keeper *keeper, const struct resource *resource, struct err *err)
@@ -75,16 +81,6 @@ static int detach(const struct keeper *keeper, const struct resource *resource, 
 	return check(keeper, resource, err) ?: address_start(resource, ADDRESS_LASTING, err);
 }
 
-/* The package runs, so a full /run must not fail it. */
-static int attach(const struct keeper *keeper, const struct resource *resource, struct err *err)
-{
-	const int rc = start(keeper, resource, err);
-
-	return rc == RC_INTERNAL && keeper_room_make(keeper->package->name)
-		       ? start(keeper, resource, err)
-		       : rc;
-}
-
 const struct resource_driver address_driver = { .needs = needs,
 						.validate = validate,
 						.start = start,
@@ -92,4 +88,4 @@ const struct resource_driver address_driver = { .needs = needs,
 						.stop = stop,
 						.defer = defer,
 						.detach = detach,
-						.attach = attach };
+						.attach = start };

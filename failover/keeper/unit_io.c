@@ -283,7 +283,6 @@ static int name_start(const char *name, struct err *err)
 
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	struct err why;
 	int rc;
 
 	if (unit_validate(keeper, unit, err) || undo_watch(keeper, unit->name, err))
@@ -295,8 +294,6 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	}
 	for (; rc == CHECK_UNREACHED; rc = unit_check(keeper, unit, err))
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-	if (!rc && !undo_is_owed(unit->name) && undo_watch(keeper, unit->name, &why))
-		keeper_say("unit %s: %s", unit->name, why.text);
 	parts_learn(keeper, unit);
 	if (rc)
 		journal_quote(unit->name);

@@ -3,9 +3,9 @@
  * unit_undo_io.c - the proof that a unit's ExecStop= has run to its end (S1, S11). Caller: unit_io.c; see unit.h.
  *
  * A unit that remains after its exit may have added an address or an export. No process shows that. systemd skips ExecStop=
- * in many ways, and forgets how it has ended. So a drop-in adds two commands: the last of the start makes a file, the mark,
- * and the last of the stop removes it. systemd gets to that one only if all commands before it have succeeded.
- * The first command fails silently in a full /run. So the keeper marks an active unit too, after its start and before its stop.
+ * in many ways, and forgets how it has ended. So a drop-in adds two commands: the last of the start sets a mark, and the
+ * last of the stop clears it. systemd gets to that one only if all commands before it have succeeded.
+ * The mark is the mode of a file that is made before the start, so a full /run cannot keep it from being set. 0 means clear.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -21,14 +21,15 @@
 
 #define MARKS "/run/holdfast/units/started/"
 #define DROP_IN "zz-holdfast-undo.conf"
-#define UNMARK "/bin/rm -f " MARKS
+#define MARK "/bin/chmod 644 " MARKS
+#define UNMARK "/bin/chmod 0 " MARKS
 
 /* "+" runs them as root. With "-" they cannot fail the unit: a start that fails gets no ExecStop=.
  * A command that the timeout has cut short may still exit with 0. */
 static const char drop_in[] =
-	"# Holdfast has written this. The file shows that ExecStop= has not run to its end.\n"
+	"# Holdfast has written this. The mode 644 shows that ExecStop= has not run to its end.\n"
 	"[Service]\n"
-	"ExecStartPost=-+/bin/touch " MARKS "%n\n"
+	"ExecStartPost=-+" MARK "%n\n"
 	"ExecStop=-+/bin/sh -c 'test $$SERVICE_RESULT = timeout || exec \"$$@\"' sh " UNMARK "%n\n";
 
 static const char *mark_path(const char *name, char path[PATH_MAX])
@@ -39,21 +40,23 @@ static const char *mark_path(const char *name, char path[PATH_MAX])
 	return path;
 }
 
-/* S1: this call has found an active unit that it could not mark. So no missing mark proves anything. */
+/* S1: this call has found no file for a unit that may have run, and could make none. */
 static int has_failed_to_mark;
 
 int undo_is_owed(const char *name)
 {
 	char path[PATH_MAX];
+	struct stat st;
 
-	return has_failed_to_mark || access(mark_path(name, path), F_OK) == 0;
+	return has_failed_to_mark ||
+	       (stat(mark_path(name, path), &st) == 0 && st.st_mode & ACCESSPERMS);
 }
 
 void undo_forget(const char *name)
 {
 	char path[PATH_MAX];
 
-	unlink(mark_path(name, path));
+	chmod(mark_path(name, path), 0);
 }
 
 struct stop {
@@ -135,30 +138,43 @@ static int drop_in_set(const char *name, int is_wanted, struct err *err)
 		       : 0;
 }
 
+/* An active unit may have started without the drop-in. */
+static int mark_prepare(const struct keeper *keeper, const char *name, const struct stop *stop,
+			struct err *err)
+{
+	const int is_active = strstr(stop->shown, "\nActiveState=active\n") ||
+			      strstr(stop->shown, "\nActiveState=reloading\n");
+	char path[PATH_MAX];
+	int rc = folder_make(MARKS, FOLDER_UNLISTED);
+
+	if (!rc && (keeper_mark_make(keeper->package->name, mark_path(name, path)) ||
+		    (is_active && chmod(path, 0644))))
+		rc = -errno;
+	has_failed_to_mark |= rc && (is_active || stop->has_unmark);
+	return rc ? file_failed(MARKS, rc, err) : 0;
+}
+
+static int overruled(const char *name, const char *key, struct err *err)
+{
+	return err_set(err, RC_CONFIG, "see systemctl cat, and rename that drop-in",
+		       "a drop-in after " DROP_IN " sets %s of %.100s", key, name);
+}
+
 int undo_watch(const struct keeper *keeper, const char *name, struct err *err)
 {
-	char path[PATH_MAX];
 	struct stop stop;
-	int rc;
 
 	if (stop_show(name, &stop, err))
 		return err->rc;
 	if (!stop.undoes)
 		return stop.has_unmark ? drop_in_set(name, 0, err) : 0;
-	rc = folder_make(MARKS, FOLDER_UNLISTED);
-	/* It may have started without the drop-in. */
-	if (strstr(stop.shown, "\nActiveState=active\n") ||
-	    strstr(stop.shown, "\nActiveState=reloading\n")) {
-		if (!rc && keeper_mark_make(keeper->package->name, mark_path(name, path)))
-			rc = -errno;
-		has_failed_to_mark |= rc != 0;
-	}
-	if (rc)
-		return file_failed(MARKS, rc, err);
+	if (mark_prepare(keeper, name, &stop, err))
+		return err->rc;
 	if (!stop.ends_by_unmark && (drop_in_set(name, 1, err) || stop_show(name, &stop, err)))
 		return err->rc;
-	return stop.ends_by_unmark
-		       ? 0
-		       : err_set(err, RC_CONFIG, "see systemctl cat, and rename that drop-in",
-				 "a drop-in after " DROP_IN " sets ExecStop= of %.100s", name);
+	if (!stop.ends_by_unmark)
+		return overruled(name, "ExecStop=", err);
+	if (unit_properties_show(name, "--property=ExecStartPost", stop.shown, err))
+		return err->rc;
+	return strstr(stop.shown, MARK) ? 0 : overruled(name, "ExecStartPost=", err);
 }

@@ -455,14 +455,9 @@ teardown_file() {
 	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
 }
 
-# hungry_runs: another program takes each free inode of /run, from the start of the unit on
-hungry_runs() {
-	unit hungry Type=oneshot RemainAfterExit=yes ExecStop=/bin/false \
-		"ExecStart=/bin/sh -c 'touch $T/begun; until test -e $T/full; do sleep 0.05; done'"
-	inside systemctl daemon-reload
+# Another program takes each free inode of /run.
+hunger_begins() {
 	inside mount -o remount,nr_inodes=2500 /run
-	start 'systemd_unit hungry'
-	eventually test -e "$T/begun"
 	inside mkdir /run/fill
 	inside setsid -f timeout 100 /usr/bin/python3 -S -c 'if 1:
 		import os, sys, time
@@ -472,28 +467,53 @@ hungry_runs() {
 			except OSError:
 				open(sys.argv[1], "w").close()
 				time.sleep(0.002)' "$T/full" &>/dev/null 3>&-
-	await 'running*'
+	eventually test -e "$T/full"
 }
 
 hunger_ends() { inside sh -c 'mv /run/fill /run/filled && rm -r /run/filled; mount -o remount,nr_inodes=1000000 /run'; }
+is_marked() { [ "$(inside stat -c %a "/run/holdfast/units/started/$1.service")" = 644 ]; }
 
-@test "S11: so it does if /run had no inode for its mark" {
-	hungry_runs
-	run inside test -e /run/holdfast/units/started/hungry.service
+@test "S11: the mark needs no free inode, neither at a restart nor for a unit that was edited" {
+	unit hungry Type=oneshot RemainAfterExit=yes ExecStart=/bin/true
+	inside systemctl daemon-reload
+	start 'systemd_unit tidy' 'systemd_unit hungry'
+	await 'running*'
+	unit hungry Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/false
+	inside systemctl daemon-reload
+	ask tell running maintained=1
+	inside touch /run/tidied
+	hunger_begins
+	run inside systemctl restart tidy
+	is_marked tidy || status=1
+	ask tell halted
+	eventually is_marked hungry || status=1
 	hunger_ends
+	await 'halted * halt ended*ExecStop= of hungry has failed*'
+	inside rm /run/tidied
 	[ "$status" = 0 ]
-	halt '* halt'
 }
 
-@test "S1: so does a unit that cannot be marked" {
-	start 'systemd_unit tidy'
+@test "S1: a unit that cannot be marked leaves something, also if its stop is killed" {
+	unit hidden Type=oneshot RemainAfterExit=yes ExecStart=/bin/true \
+		"ExecStop=/bin/sh -c 'touch $T/stops; until test -e $T/go; do sleep 0.05; done'"
+	inside systemctl daemon-reload
+	start 'systemd_unit hidden'
 	await 'running*'
 	inside mount -t tmpfs -o nr_inodes=1 none /run/holdfast/units/started
 	ask tell halted
+	eventually test -e "$T/stops" && call_kill
+	touch "$T/go"
 	run await 'halted * halt ended*'
 	inside umount /run/holdfast/units/started
-	inside rm -f /run/tidied /run/holdfast/units/started/tidy.service
 	[ "$status" = 0 ]
+}
+
+@test "a drop-in that would keep the mark from being set is refused" {
+	unit muted Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true
+	printf '%s\n' '[Service]' ExecStartPost= | inside install -Dm644 /dev/stdin /run/systemd/user/muted.service.d/zzz.conf
+	inside systemctl daemon-reload
+	start 'systemd_unit muted'
+	await 'halted start here none ended*sets ExecStartPost=*'
 }
 
 @test "S11: so does a unit whose file has gone, but not one that has failed to start" {
