@@ -16,7 +16,7 @@ enum { PATIENCE_MS = 4000, AGAIN_MS = 200 };
 
 #define TRUST_NEXT "if each node has the right disks, add --trust-disks"
 
-/* S1: `lock` is NULL, or lacks both members, where lockd cannot compare. `cause` then says why. */
+/* S1: `lock` is NULL, or lacks these members, where lockd cannot compare. `cause` then says why. */
 static int lock_judge(const char *name, const json_t *lock, const char *cause, struct err *err)
 {
 	if (member_is_true(lock, "keyless"))
@@ -29,6 +29,12 @@ static int lock_judge(const char *name, const json_t *lock, const char *cause, s
 			err, RC_STATE, TRUST_NEXT,
 			"package %s: a guarded disk is another one here than for its last holder",
 			name);
+	/* The lock believes new names, for a cluster has agreed on them. This node's may be the old ones. */
+	if (member_is_true(lock, "other_urls"))
+		return err_set(err, RC_STATE, TRUST_NEXT,
+			       "package %s: its last holder had other GUARDED_DISK lines: this "
+			       "node's cluster file may be old",
+			       name);
 	if (!json_object_get(lock, "keyless"))
 		return err_set(err, RC_BUSY, "try again",
 			       "lockd cannot tell whether the disks of %s are those of its last "

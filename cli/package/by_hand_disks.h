@@ -9,7 +9,7 @@
 
 #include "base/err.h"
 
-/* 0: they are, or the lock has had no holder. RC_STATE: the lock would refuse them. RC_BUSY: lockd cannot tell.
+/* 0: they are, or the lock has had no holder. RC_STATE: they are not. RC_BUSY: lockd cannot tell.
  * Either failure takes some seconds. */
 int by_hand_disks_check(const char *name, struct err *err);
 

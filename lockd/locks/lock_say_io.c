@@ -101,6 +101,9 @@ void lock_put_disks(struct lockd_locks *locks, json_t *object, const struct lock
 		return;
 	json_object_set_new(object, "keyless",
 			    json_boolean(lock_key_lacks(guard, digest, said->key_from)));
+	json_object_set_new(
+		object, "other_urls",
+		json_boolean(digest && !guard->is_handed && !lock_urls_same(digest, guard->seen)));
 	json_object_set_new(object, "other_ids", json_boolean(lock_ids_differ(guard, digest)));
 }
 

@@ -116,3 +116,24 @@ thin_disks() {
 	await b '.nodes[0].proof.data != null'
 	nodes is b '.nodes[0].proof.data == "watchdog"'
 }
+
+@test "break-glass refuses a disk that the cluster has retired behind its node's back" {
+	two_disks
+	must a apply "\"text\":$(sed '/GUARDED_DISK other/d' "$NODES/cluster.conf" | jq -Rs .)"
+	db_add
+	runs_on a
+	on a holdfast package stop db
+	on b cmhaltnode
+	nodes stop b
+	must a apply "\"text\":$(sed '/GUARDED_DISK other/d; s|/dev/shared/db|/dev/shared/other|' "$NODES/cluster.conf" | jq -Rs .)"
+	SOURCE=/dev/shared/other db_add
+	eventually on a holdfast package start db
+	runs_on a
+	on a cmhaltnode -f
+	nodes power off a
+	nodes start b
+	is_old() { [[ $(on b holdfast package break-glass --preview db 2>&1) == *'had other GUARDED_DISK lines'*--trust-disks* ]]; }
+	eventually is_old
+	run ! on b holdfast package break-glass -y db <<<a
+	story_is 'a starts,a starts'
+}

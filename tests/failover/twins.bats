@@ -98,6 +98,15 @@ is_refused() { noted 'lacks its key here'; }
 	grep 'lockd cannot tell.*(a guarded disk is away' said
 }
 
+@test "nor does the word for disks that lockd could not tell overrule a twin that it finds later" {
+	runs_beside_twin
+	on a cmhaltcl -f
+	nodes stop b lockd
+	{ asked 'this risk' && echo y && asked 'same disks' && nodes start b lockd && eventually has_no_keys b && echo 'same disks'; } |
+		typed_into b 'holdfast package break-glass db'
+	grep 'lacks its key here' said
+}
+
 @test "S1: break-glass takes a lock that it cannot read for none that was never held" {
 	cluster 2 --packages --shared db --lock tgtd --watchdog 60
 	db_add

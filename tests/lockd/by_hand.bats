@@ -18,6 +18,7 @@ by_hand() {
 	cat >state/cluster.conf <<-END
 		CLUSTER_NAME alpha
 		WATCHDOG_TIMEOUT 10s
+		${drain:+IO_DRAIN_TIME $drain}
 		CLUSTER_LOCK_LUN $dir/disk1
 		GUARDED_DISK $2 $tgt_url/$3
 		NODE_NAME a
@@ -25,7 +26,7 @@ by_hand() {
 		NODE_NAME b
 		HEARTBEAT_IP 127.0.0.2
 	END
-	HOLDFAST_STATE_DIR=$dir/state HOLDFAST_LOCKD_SOCKET=$machines/a/lockd.sock lockd --by-hand "$1" "$2" "${@:4}"
+	HOLDFAST_STATE_DIR=$dir/state HOLDFAST_LOCKD_SOCKET=$machines/a/lockd.sock timeout "${patience:-100}" lockd --by-hand "$1" "$2" "${@:4}"
 }
 
 target_forgets() {
@@ -42,6 +43,11 @@ target_forgets() {
 	[[ $output == *"$tgt_url/2: this machine was ejected from it"*"reboot"* ]]
 	keys_are 2
 	by_hand take web 3 --trust-disks
+}
+
+@test "S5: a take by hand does not end before its drain" {
+	nodes a
+	drain=60s patience=4 run -124 by_hand take db 1 --trust-disks
 }
 
 @test "a running lockd learns of an ejection that was found by hand, and the next one of its disks" {

@@ -221,17 +221,18 @@ static void copy_that_cannot_reserve_is_refused(void **state)
 
 static void old_key_by_hand_proves_nothing_of_a_holder(void **state)
 {
-	enum { FREE, OF_MEMBER, HANDED, HELD, DETACHED, OWES, CASES };
+	enum { FREE, OF_MEMBER, HANDED, HELD, OF_OTHER_LOST, DETACHED, OWES, CASES };
 
 	(void)state;
 	for (int it = FREE; it < CASES; it++) {
 		begin(0, 0);
 		guard.is_by_hand = 1;
 		guard.is_handed = it == HANDED;
-		said.kind = it > FREE && it <= HELD ? LOCK_HELD
-			    : it == DETACHED	    ? LOCK_DETACHED
-						    : LOCK_RELEASED;
-		said.node = it == OF_MEMBER ? 1 : 2;
+		said.kind = it > FREE && it <= OF_OTHER_LOST ? LOCK_HELD
+			    : it == DETACHED		     ? LOCK_DETACHED
+							     : LOCK_RELEASED;
+		said.node = it == OF_MEMBER ? 1 : it == OF_OTHER_LOST ? 3 : 2;
+		core.view.lost = it == OF_OTHER_LOST ? 6 : 0;
 		said.owed = it == OWES ? 2 : 0;
 		job->victim = 2;
 		job->lost_in = core.view.epoch;
