@@ -111,8 +111,9 @@ int unit_boot_check(const char *name, struct err *err);
 /* Does its start do what only its ExecStop= undoes? 1 or 0. RC_CONFIG if it does, but could not be stopped in order. */
 int undo_is_needed(const char *name, struct err *err);
 
-/* Have systemd keep the mark of such a unit, and of no other. Mark it if it is active. That may reload systemd. */
-int undo_watch(const struct keeper *keeper, const char *name, struct err *err);
+/* Have systemd keep the mark of such a unit, and of no other. Mark it if it is active, or has run unwatched.
+ * That may reload systemd. */
+int undo_watch(const struct keeper *keeper, const char *name, int has_run, struct err *err);
 
 /* Is it marked? For a unit that is down, this means that its start has not been undone. */
 int undo_is_owed(const char *name);

@@ -281,11 +281,20 @@ static int name_start(const char *name, struct err *err)
 	return RC_STATE;
 }
 
+/* Of a unit that has been started. Its file may have changed since. An error here must not keep it running. */
+static void watch_renew(const struct keeper *keeper, const struct resource *unit)
+{
+	struct err why;
+
+	if (undo_watch(keeper, unit->name, 1, &why))
+		keeper_say("unit %s: %s", unit->name, why.text);
+}
+
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	int rc;
 
-	if (unit_validate(keeper, unit, err) || undo_watch(keeper, unit->name, err))
+	if (unit_validate(keeper, unit, err) || undo_watch(keeper, unit->name, 0, err))
 		return RC_UNSUPPORTED;
 	rc = permits_give(keeper, unit, err) ?: named_triggers_start(keeper, unit, err);
 	if (!rc) {
@@ -294,6 +303,8 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	}
 	for (; rc == CHECK_UNREACHED; rc = unit_check(keeper, unit, err))
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	if (!rc && !undo_is_owed(unit->name))
+		watch_renew(keeper, unit);
 	parts_learn(keeper, unit);
 	if (rc)
 		journal_quote(unit->name);
@@ -506,9 +517,7 @@ static int starters_stop(const struct keeper *keeper, const struct resource *uni
 /* S11: a part may come into being during the stop, as with a new connection. The second round knows it. */
 static int alone_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	/* Its file may have changed since its start. An error here must not keep it running. */
-	if (undo_watch(keeper, unit->name, err))
-		keeper_say("unit %s: %s", unit->name, err->text);
+	watch_renew(keeper, unit);
 	for (int round = 0; round < 2; round++) {
 		if (starters_stop(keeper, unit, err) ||
 		    whole_end(keeper, unit, unit_name_stop, err))
@@ -572,7 +581,7 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 			continue;
 		if (keeper_lacks(keeper->package->name, STRAY_UNIT))
 			undo_forget(it->name);
-		if (unit_validate(keeper, it, &why) || undo_watch(keeper, it->name, &why))
+		if (unit_validate(keeper, it, &why) || undo_watch(keeper, it->name, 0, &why))
 			return err_set(err, why.rc, why.next, "unit %.100s: %s", it->name,
 				       why.text);
 	}
@@ -604,6 +613,10 @@ static int agents_units_clear(const struct keeper *keeper, const struct resource
  * they get no stop of their own. */
 static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
+	/* systemd may stop earlier ones with it. */
+	for (const struct resource *it = keeper->package->resources; it < unit; it++)
+		if (it->kind == RESOURCE_UNIT && !undo_is_owed(it->name))
+			watch_renew(keeper, it);
 	return permits_withdraw(keeper, unit, err) ?: alone_stop(keeper, unit, err)
 		       ?: units_clear(keeper, unit + 1, 0, err) ?: agents_units_clear(keeper, unit, err) ?: leftovers_tell(keeper, unit, err);
 }

@@ -138,19 +138,21 @@ static int drop_in_set(const char *name, int is_wanted, struct err *err)
 		       : 0;
 }
 
-/* An active unit may have started without the drop-in. */
+/* An active unit may have started without the drop-in, or its command may have failed.
+ * S1: nobody knows how one has stopped that has run without the drop-in. */
 static int mark_prepare(const struct keeper *keeper, const char *name, const struct stop *stop,
-			struct err *err)
+			int has_run, struct err *err)
 {
-	const int is_active = strstr(stop->shown, "\nActiveState=active\n") ||
-			      strstr(stop->shown, "\nActiveState=reloading\n");
+	const int is_owed = strstr(stop->shown, "\nActiveState=active\n") ||
+			    strstr(stop->shown, "\nActiveState=reloading\n") ||
+			    (has_run && !stop->has_unmark);
 	char path[PATH_MAX];
 	int rc = folder_make(MARKS, FOLDER_UNLISTED);
 
 	if (!rc && (keeper_mark_make(keeper->package->name, mark_path(name, path)) ||
-		    (is_active && chmod(path, 0644))))
+		    (is_owed && chmod(path, 0644))))
 		rc = -errno;
-	has_failed_to_mark |= rc && (is_active || stop->has_unmark);
+	has_failed_to_mark |= rc && (is_owed || stop->has_unmark);
 	return rc ? file_failed(MARKS, rc, err) : 0;
 }
 
@@ -160,7 +162,7 @@ static int overruled(const char *name, const char *key, struct err *err)
 		       "a drop-in after " DROP_IN " sets %s of %.100s", key, name);
 }
 
-int undo_watch(const struct keeper *keeper, const char *name, struct err *err)
+int undo_watch(const struct keeper *keeper, const char *name, int has_run, struct err *err)
 {
 	struct stop stop;
 
@@ -168,7 +170,7 @@ int undo_watch(const struct keeper *keeper, const char *name, struct err *err)
 		return err->rc;
 	if (!stop.undoes)
 		return stop.has_unmark ? drop_in_set(name, 0, err) : 0;
-	if (mark_prepare(keeper, name, &stop, err))
+	if (mark_prepare(keeper, name, &stop, has_run, err))
 		return err->rc;
 	if (!stop.ends_by_unmark && (drop_in_set(name, 1, err) || stop_show(name, &stop, err)))
 		return err->rc;

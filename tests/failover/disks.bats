@@ -878,6 +878,8 @@ mount_pin() {
 	on a cmrunnode
 	eventually db_says b '.state == "running" and .settled'
 	[ "$(on a pgrep -xf 'sleep 900')" = "$service" ]
+	# S5: each has a lifetime again.
+	[ "$(on a ip -o -4 address show dynamic to 10.13.1.48/29 | wc -l)" = 6 ]
 }
 
 @test "a daemon without room for its socket ends so that systemd tries again" {

@@ -508,6 +508,45 @@ is_marked() { [ "$(inside stat -c %a "/run/holdfast/units/started/$1.service")" 
 	[ "$status" = 0 ]
 }
 
+# stopped_outside UNIT COMMAND...: that runs first
+stopped_outside() {
+	inside systemctl daemon-reload
+	start "systemd_unit $1" 'unit_monitor_interval 0.2'
+	await 'running*'
+	"${@:2}"
+	inside systemctl stop "$1"
+	await 'failing*'
+	ask tell halted
+	await "halted * halt ended*"
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+}
+
+@test "S11: the keeper marks a unit whose own command cannot" {
+	unit blind Type=oneshot RemainAfterExit=yes TemporaryFileSystem=/run/holdfast ExecStart=/bin/true ExecStop=/bin/false
+	stopped_outside blind true
+}
+
+gains_stop() {
+	unit "$1" Type=oneshot RemainAfterExit=yes ExecStart=/bin/true "ExecStop=/bin/$2" "${@:3}"
+	inside systemctl daemon-reload
+}
+
+@test "S1: a unit that has gained its ExecStop, and has stopped unwatched, leaves something" {
+	unit gaining Type=oneshot RemainAfterExit=yes ExecStart=/bin/true
+	stopped_outside gaining gains_stop gaining false
+}
+
+@test "S11: one that stops with a later unit is watched before that" {
+	for ending in 'true:none none' 'false:* halt'; do
+		unit "with${ending%:*}" Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' PartOf=plain.service
+		inside systemctl daemon-reload
+		start "systemd_unit with${ending%:*}" 'systemd_unit plain'
+		await 'running*'
+		gains_stop "with${ending%:*}" "${ending%:*}" '[Unit]' PartOf=plain.service
+		halt "${ending#*:}"
+	done
+}
+
 @test "a drop-in that would keep the mark from being set is refused" {
 	unit muted Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true
 	printf '%s\n' '[Service]' ExecStartPost= | inside install -Dm644 /dev/stdin /run/systemd/user/muted.service.d/zzz.conf
