@@ -28,7 +28,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_DISABLED] = "its switching to $N is disabled",
 	[WHY_THRESHOLD] = "it has failed on $N; to allow it there again: cmmodpkg -e -n $N $S",
 	[WHY_RESET] = "it has reset $N, and may do so again; first mend what its log tells",
-	[WHY_REFUSED] = "its lock was refused on $N; see holdfast package log -n $N $S",
+	[WHY_REFUSED] = "its lock could not be had on $N; see holdfast package log -n $N $S",
 	[WHY_NO_DISK] =
 		"lockd on $N does not reach the lock disk or a guarded disk, or has just started",
 	[WHY_NO_NETWORK] = "a network that it needs is down, or only just back, on $N$W",
