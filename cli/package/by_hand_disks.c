@@ -74,6 +74,16 @@ int by_hand_disks_check(const char *name, struct err *err)
 	return rc;
 }
 
+int by_hand_unguarded_check(const char *name, struct err *err)
+{
+	struct err why;
+
+	if (lockd_ask(name, &why) != RC_STATE)
+		return 0;
+	*err = why;
+	return RC_STATE;
+}
+
 int by_hand_disks_vouch(const char *name, struct err *err)
 {
 	char line[128];

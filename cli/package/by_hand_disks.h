@@ -13,6 +13,9 @@
  * Either failure takes some seconds. */
 int by_hand_disks_check(const char *name, struct err *err);
 
+/* For a package without guarded disks here. RC_STATE: lockd tells that its last holder had some. Else 0. */
+int by_hand_unguarded_check(const char *name, struct err *err);
+
 /* Ask for the operator's word instead. 0, or RC_CANCELLED. */
 int by_hand_disks_vouch(const char *name, struct err *err);
 

@@ -484,10 +484,10 @@ static int command_check(struct admin *admin)
 /* S12. Returns 0, RC_STATE, or RC_BUSY: only the operator can tell. */
 static int identity_check(struct admin *admin)
 {
-	for (unsigned g = 0; g < applied.conf.guards_count && !trusts_ids; g++)
-		if (strcmp(applied.conf.guards[g].lock, own.name) == 0)
-			return by_hand_disks_check(own.name, &admin->err);
-	return 0;
+	if (trusts_ids || !package_has_lock(&own, &applied.conf))
+		return 0;
+	return package_guards(&own, &applied.conf) ? by_hand_disks_check(own.name, &admin->err)
+						   : by_hand_unguarded_check(own.name, &admin->err);
 }
 
 static int claimed_start(struct admin *admin, nodes_t silent, const char *text,

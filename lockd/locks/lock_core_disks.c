@@ -25,6 +25,18 @@ int lock_ids_differ(const struct lock_guard_facts *guard, uint32_t digest)
 	return guard->is_ready && !guard->is_handed && lock_urls_mislead(guard, digest);
 }
 
+int lock_urls_differ(const struct lock_guard_facts *guard, const struct lock_term *said)
+{
+	const uint32_t digest = lock_term_disks(said);
+
+	if (guard->is_handed)
+		return 0;
+	if (digest)
+		return !lock_urls_same(digest, guard->seen);
+	/* A break and an ejection may name no disks although there are some. */
+	return guard->reserving && said->kind != LOCK_BROKEN && !said->is_fence;
+}
+
 int lock_job_has_other_ids(const struct lock_core *core, const struct lock_job *job)
 {
 	return core->config.is_clustered &&

@@ -97,13 +97,11 @@ void lock_put_disks(struct lockd_locks *locks, json_t *object, const struct lock
 	const struct lock_guard_facts *guard = facts_of(locks, lock_guard_find(locks, said->name));
 	const uint32_t digest = lock_term_disks(said);
 
-	if (!guard->is_ready || !guard->disks || !locks->core.config.is_clustered)
+	if (!guard->is_ready || !locks->core.config.is_clustered || (!guard->disks && !digest))
 		return;
+	json_object_set_new(object, "other_urls", json_boolean(lock_urls_differ(guard, said)));
 	json_object_set_new(object, "keyless",
 			    json_boolean(lock_key_lacks(guard, digest, said->key_from)));
-	json_object_set_new(
-		object, "other_urls",
-		json_boolean(digest && !guard->is_handed && !lock_urls_same(digest, guard->seen)));
 	json_object_set_new(object, "other_ids", json_boolean(lock_ids_differ(guard, digest)));
 }
 

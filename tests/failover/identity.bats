@@ -117,23 +117,35 @@ thin_disks() {
 	nodes is b '.nodes[0].proof.data == "watchdog"'
 }
 
-@test "break-glass refuses a disk that the cluster has retired behind its node's back" {
+conf_apply() { must a apply "\"text\":$(sed "$1" "$NODES/cluster.conf" | jq -Rs .)"; }
+is_called_old() { [[ $(on b holdfast package break-glass --preview db 2>&1) == *'had other GUARDED_DISK lines'*--trust-disks* ]]; }
+
+# retired_behind_b OLD-SED NEW-SED: the package moves to another disk while b is down, and a dies on it
+retired_behind_b() {
 	two_disks
-	must a apply "\"text\":$(sed '/GUARDED_DISK other/d' "$NODES/cluster.conf" | jq -Rs .)"
+	conf_apply "$1"
 	db_add
 	runs_on a
 	on a holdfast package stop db
 	on b cmhaltnode
 	nodes stop b
-	must a apply "\"text\":$(sed '/GUARDED_DISK other/d; s|/dev/shared/db|/dev/shared/other|' "$NODES/cluster.conf" | jq -Rs .)"
+	conf_apply "$2"
 	SOURCE=/dev/shared/other db_add
 	eventually on a holdfast package start db
 	runs_on a
-	on a cmhaltnode -f
 	nodes power off a
 	nodes start b
-	is_old() { [[ $(on b holdfast package break-glass --preview db 2>&1) == *'had other GUARDED_DISK lines'*--trust-disks* ]]; }
-	eventually is_old
+	eventually is_called_old
 	run ! on b holdfast package break-glass -y db <<<a
 	story_is 'a starts,a starts'
 }
+
+GUARDS_OTHER='/GUARDED_DISK other/d; s|/dev/shared/db|/dev/shared/other|'
+
+@test "break-glass refuses a disk that the cluster has retired behind its node's back" {
+	retired_behind_b '/GUARDED_DISK other/d' "$GUARDS_OTHER"
+}
+
+@test "also if only the new disk is guarded" { retired_behind_b '/GUARDED_DISK/d' "$GUARDS_OTHER"; }
+
+@test "or only the old one" { retired_behind_b '/GUARDED_DISK other/d' '/GUARDED_DISK/d'; }

@@ -240,6 +240,21 @@ static void old_key_by_hand_proves_nothing_of_a_holder(void **state)
 	}
 }
 
+static void other_urls_are_told_also_if_one_side_has_none(void **state)
+{
+	(void)state;
+	begin(FROM, FROM);
+	assert_false(lock_urls_differ(&guard, &said));
+	assert_true(lock_urls_differ(&(struct lock_guard_facts){ 0 }, &said));
+	said.known = 0;
+	assert_true(lock_urls_differ(&guard, &said));
+	assert_false(lock_urls_differ(&(struct lock_guard_facts){ .seen = DIGEST }, &said));
+	said.is_fence = 1;
+	assert_false(lock_urls_differ(&guard, &said));
+	said = (struct lock_term){ .kind = LOCK_BROKEN };
+	assert_false(lock_urls_differ(&guard, &said));
+}
+
 static void break_of_a_dead_holder_on_a_copy_needs_a_word(void **state)
 {
 	(void)state;
@@ -266,6 +281,7 @@ int main(void)
 		cmocka_unit_test(trusted_identifiers_need_no_key_and_forget_none),
 		cmocka_unit_test(copy_that_cannot_reserve_is_refused),
 		cmocka_unit_test(old_key_by_hand_proves_nothing_of_a_holder),
+		cmocka_unit_test(other_urls_are_told_also_if_one_side_has_none),
 		cmocka_unit_test(break_of_a_dead_holder_on_a_copy_needs_a_word),
 	};
 
