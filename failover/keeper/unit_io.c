@@ -290,6 +290,15 @@ static void watch_renew(const struct keeper *keeper, const struct resource *unit
 		keeper_say("unit %s: %s", unit->name, why.text);
 }
 
+/* S11: those after this unit that run before their turn. */
+static void later_watch(const struct keeper *keeper, const struct resource *unit)
+{
+	while (++unit < resources_end(keeper))
+		if (unit->kind == RESOURCE_UNIT && unit_is_seen_active(unit->name) &&
+		    !undo_is_owed(unit->name))
+			watch_renew(keeper, unit);
+}
+
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	int rc;
@@ -305,6 +314,7 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	if (!rc && !undo_is_owed(unit->name))
 		watch_renew(keeper, unit);
+	later_watch(keeper, unit);
 	parts_learn(keeper, unit);
 	if (rc)
 		journal_quote(unit->name);
@@ -613,10 +623,11 @@ static int agents_units_clear(const struct keeper *keeper, const struct resource
  * they get no stop of their own. */
 static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	/* systemd may stop earlier ones with it. */
+	/* systemd may stop others with it. */
 	for (const struct resource *it = keeper->package->resources; it < unit; it++)
 		if (it->kind == RESOURCE_UNIT && !undo_is_owed(it->name))
 			watch_renew(keeper, it);
+	later_watch(keeper, unit);
 	return permits_withdraw(keeper, unit, err) ?: alone_stop(keeper, unit, err)
 		       ?: units_clear(keeper, unit + 1, 0, err) ?: agents_units_clear(keeper, unit, err) ?: leftovers_tell(keeper, unit, err);
 }

@@ -40,7 +40,7 @@ static const char *mark_path(const char *name, char path[PATH_MAX])
 	return path;
 }
 
-/* S1: this call has found no file for a unit that may have run, and could make none. */
+/* S1: this call could not look at a unit that may have run, or could make no file for it. */
 static int has_failed_to_mark;
 
 int undo_is_owed(const char *name)
@@ -166,8 +166,10 @@ int undo_watch(const struct keeper *keeper, const char *name, int has_run, struc
 {
 	struct stop stop;
 
-	if (stop_show(name, &stop, err))
+	if (stop_show(name, &stop, err)) {
+		has_failed_to_mark |= has_run;
 		return err->rc;
+	}
 	if (!stop.undoes)
 		return stop.has_unmark ? drop_in_set(name, 0, err) : 0;
 	if (mark_prepare(keeper, name, &stop, has_run, err))

@@ -536,6 +536,24 @@ gains_stop() {
 	stopped_outside gaining gains_stop gaining false
 }
 
+@test "S1: so does one whose new ExecStop is too long to read" {
+	unit wordy Type=oneshot RemainAfterExit=yes ExecStart=/bin/true
+	inside systemctl daemon-reload
+	start 'systemd_unit wordy'
+	await 'running*'
+	gains_stop wordy false 'ExecStop=/bin/true 192.0.2.1:/srv/export/'{1..300}
+	halt '* halt'
+}
+
+@test "S11: one that cannot mark itself is marked though it runs before its turn" {
+	unit usher 'ExecStart=/bin/sleep 1018' '[Unit]' Wants=ushered.service After=ushered.service
+	gains_stop ushered false TemporaryFileSystem=/run/holdfast '[Unit]' PartOf=usher.service
+	start 'systemd_unit usher' 'service_name s' 'service_cmd "/bin/sleep 1009"' 'service_ready_cmd /bin/false' \
+		'service_start_timeout 900' 'systemd_unit ushered'
+	eventually pid_of '/bin/sleep 1009'
+	halt '* halt'
+}
+
 @test "S11: one that stops with a later unit is watched before that" {
 	for ending in 'true:none none' 'false:* halt'; do
 		unit "with${ending%:*}" Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' PartOf=plain.service
