@@ -481,10 +481,10 @@ static int command_check(struct admin *admin)
 			  "lock %s: is still held on this node", admin->cli->args[0]);
 }
 
-/* S12. Returns 0, RC_STATE, or RC_BUSY: only the operator can tell. */
+/* S12: also of a package that has no lock by this node's files. Returns 0, RC_STATE, or RC_BUSY: only the operator can tell. */
 static int identity_check(struct admin *admin)
 {
-	if (trusts_ids || !package_has_lock(&own, &applied.conf))
+	if (trusts_ids)
 		return 0;
 	return package_guards(&own, &applied.conf) ? by_hand_disks_check(own.name, &admin->err)
 						   : by_hand_unguarded_check(own.name, &admin->err);

@@ -166,7 +166,8 @@ int lock_urls_mislead(const struct lock_guard_facts *guard, uint32_t digest);
 /* And is that a reason for a refusal? Not while a disk does not answer, or this boot has the disks by hand. */
 int lock_ids_differ(const struct lock_guard_facts *guard, uint32_t digest);
 
-/* Did the holder of that term guard other URLs than we do, or has only one of us any that reserve? */
+/* Did the holder of that term guard other URLs than we do, or has only one of us any that reserve?
+ * Disks on which nothing has run count too: the term before may have had yet others. */
 int lock_urls_differ(const struct lock_guard_facts *guard, const struct lock_term *said);
 
 /* S12: do the identifiers fit, and does a disk lack the key that a term with this digest and key_from asks of it? */

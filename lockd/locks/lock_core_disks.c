@@ -27,7 +27,7 @@ int lock_ids_differ(const struct lock_guard_facts *guard, uint32_t digest)
 
 int lock_urls_differ(const struct lock_guard_facts *guard, const struct lock_term *said)
 {
-	const uint32_t digest = lock_term_disks(said);
+	const uint32_t digest = said->guard ?: said->known;
 
 	if (guard->is_handed)
 		return 0;

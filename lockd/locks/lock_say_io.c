@@ -97,7 +97,8 @@ void lock_put_disks(struct lockd_locks *locks, json_t *object, const struct lock
 	const struct lock_guard_facts *guard = facts_of(locks, lock_guard_find(locks, said->name));
 	const uint32_t digest = lock_term_disks(said);
 
-	if (!guard->is_ready || !locks->core.config.is_clustered || (!guard->disks && !digest))
+	if (!guard->is_ready || !locks->core.config.is_clustered ||
+	    !(guard->disks || said->guard || said->known))
 		return;
 	json_object_set_new(object, "other_urls", json_boolean(lock_urls_differ(guard, said)));
 	json_object_set_new(object, "keyless",

@@ -120,24 +120,32 @@ thin_disks() {
 conf_apply() { must a apply "\"text\":$(sed "$1" "$NODES/cluster.conf" | jq -Rs .)"; }
 is_called_old() { [[ $(on b holdfast package break-glass --preview db 2>&1) == *'had other GUARDED_DISK lines'*--trust-disks* ]]; }
 
-# retired_behind_b OLD-SED NEW-SED: the package moves to another disk while b is down, and a dies on it
-retired_behind_b() {
-	two_disks
+# moves_behind_b OLD-SED NEW-SED [ADD]: the package moves to another disk while b is down
+moves_behind_b() {
 	conf_apply "$1"
-	db_add
+	"${3:-db_add}"
 	runs_on a
 	on a holdfast package stop db
 	on b cmhaltnode
 	nodes stop b
 	conf_apply "$2"
-	SOURCE=/dev/shared/other db_add
+	SOURCE=/dev/shared/other "${3:-db_add}"
 	eventually on a holdfast package start db
 	runs_on a
+}
+
+glass_on_b_is_refused() {
 	nodes power off a
 	nodes start b
 	eventually is_called_old
-	run ! on b holdfast package break-glass -y db <<<a
+	run ! on b holdfast package break-glass -y db <<<$'a\nc'
 	story_is 'a starts,a starts'
+}
+
+retired_behind_b() {
+	two_disks
+	moves_behind_b "$@"
+	glass_on_b_is_refused
 }
 
 GUARDS_OTHER='/GUARDED_DISK other/d; s|/dev/shared/db|/dev/shared/other|'
@@ -149,3 +157,24 @@ GUARDS_OTHER='/GUARDED_DISK other/d; s|/dev/shared/db|/dev/shared/other|'
 @test "also if only the new disk is guarded" { retired_behind_b '/GUARDED_DISK/d' "$GUARDS_OTHER"; }
 
 @test "or only the old one" { retired_behind_b '/GUARDED_DISK other/d' '/GUARDED_DISK/d'; }
+
+agent_mounts_add() {
+	must a package-apply "\"texts\":[$(printf '%s\n' 'package_name db' 'node_name a' 'node_name b' \
+		'agent_name fs' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device ${SOURCE:-/dev/shared/db}" \
+		'agent_parameter directory /run/db' 'agent_parameter fstype ext4' \
+		'service_name writer' "service_cmd \"exec /usr/bin/python3 -S $PWD/writer.py\"" | jq -Rs .)]"
+}
+
+@test "or if the package had no lock when its disk was retired" { retired_behind_b '/GUARDED_DISK/d' "$GUARDS_OTHER" agent_mounts_add; }
+
+@test "or if a node was excluded under yet another name since the disk was retired" {
+	cluster 3 --packages --shared db --shared other --watchdog 5 --set 'MEMBER_TIMEOUT 5s'
+	moves_behind_b '/GUARDED_DISK other/d' "$GUARDS_OTHER"
+	on a holdfast package stop db
+	for node in a c; do on $node ln -s shared/other /run/name; done
+	conf_apply '/GUARDED_DISK other/d; s|/dev/shared/db|/run/name|'
+	eventually guards_name a
+	nodes power off c
+	is_excluded a c
+	glass_on_b_is_refused
+}

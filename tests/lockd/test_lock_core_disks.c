@@ -246,6 +246,10 @@ static void other_urls_are_told_also_if_one_side_has_none(void **state)
 	begin(FROM, FROM);
 	assert_false(lock_urls_differ(&guard, &said));
 	assert_true(lock_urls_differ(&(struct lock_guard_facts){ 0 }, &said));
+	said.is_fence = said.is_unused = 1;
+	assert_false(lock_urls_differ(&guard, &said));
+	assert_true(lock_urls_differ(&(struct lock_guard_facts){ 0 }, &said));
+	said.is_fence = said.is_unused = 0;
 	said.known = 0;
 	assert_true(lock_urls_differ(&guard, &said));
 	assert_false(lock_urls_differ(&(struct lock_guard_facts){ .seen = DIGEST }, &said));
