@@ -88,12 +88,13 @@ int by_hand_disks_vouch(const char *name, struct err *err)
 {
 	char line[128];
 
-	if (ask_or_read("Type \"same disks\" if no guarded disk here is a copy: ", line,
-			sizeof line) &&
+	if (ask_or_read("Type \"same disks\" if no guarded disk here is a copy, or was retired "
+			"meanwhile: ",
+			line, sizeof line) &&
 	    strcmp(line, "same disks") == 0)
 		return 0;
 	return err_set(err, RC_CANCELLED,
 		       "try again when holdfast lock list answers; or check the disks, and type "
 		       "those words",
-		       "package %s: its guarded disks may be copies", name);
+		       "package %s: its guarded disks may be copies, or retired", name);
 }

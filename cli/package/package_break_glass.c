@@ -587,7 +587,7 @@ static int glass_break(struct admin *admin)
 		  "destroy data.");
 	admin_say(admin, "warning",
 		  "Its file is the last that this node has seen. The cluster may have had a newer "
-		  "one.");
+		  "one. If that names other disks, stop here: it would run on old data.");
 	if (applied.conf.nodes[admin->self].has_power)
 		admin_say(admin, "warning",
 			  "If another node has seen this one fail, it cuts its power when it "
