@@ -6,6 +6,7 @@
  * in many ways, and forgets how it has ended. So a drop-in adds two commands: the last of the start sets a mark, and the
  * last of the stop clears it. systemd gets to that one only if all commands before it have succeeded.
  * The mark is the mode of a file that is made before the start, so a full /run cannot keep it from being set. 0 means clear.
+ * The keeper adds a bit that no command clears when it kills an ExecStop=, for a unit may count that as a success.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,7 +23,7 @@
 #define MARKS "/run/holdfast/units/started/"
 #define DROP_IN "zz-holdfast-undo.conf"
 #define MARK "/bin/chmod 644 " MARKS
-#define UNMARK "/bin/chmod 0 " MARKS
+#define UNMARK "/bin/chmod a-rw " MARKS
 
 /* "+" runs them as root. With "-" they cannot fail the unit: a start that fails gets no ExecStop=.
  * A command that the timeout has cut short may still exit with 0. */
@@ -40,15 +41,21 @@ static const char *mark_path(const char *name, char path[PATH_MAX])
 	return path;
 }
 
-/* S1: this call could not look at a unit that may have run, or could make no file for it. */
-static int has_failed_to_mark;
+/* S1: the units that may have run, and that this call could not look at, or could not mark. */
+static json_t *unmarked;
+
+static void unmarked_note(const char *name)
+{
+	unmarked = unmarked ?: json_object();
+	json_object_set_new(unmarked, name, json_true());
+}
 
 int undo_is_owed(const char *name)
 {
 	char path[PATH_MAX];
 	struct stat st;
 
-	return has_failed_to_mark ||
+	return json_object_get(unmarked, name) ||
 	       (stat(mark_path(name, path), &st) == 0 && st.st_mode & ACCESSPERMS);
 }
 
@@ -57,6 +64,18 @@ void undo_forget(const char *name)
 	char path[PATH_MAX];
 
 	chmod(mark_path(name, path), 0);
+}
+
+void undo_kill_note(const char *name)
+{
+	char path[PATH_MAX], shown[SHOWN_BYTES];
+	struct err ignored;
+
+	if (undo_is_owed(name) &&
+	    (unit_properties_show(name, "--property=SubState", shown, &ignored) ||
+	     strstr(shown, "\nSubState=stop\n")) &&
+	    chmod(mark_path(name, path), 0744))
+		unmarked_note(name);
 }
 
 struct stop {
@@ -73,10 +92,12 @@ static int stop_show(const char *name, struct stop *stop, struct err *err)
 	int has_own = 0;
 
 	stop->has_unmark = stop->ends_by_unmark = 0;
-	if (unit_properties_show(name,
-				 "--property=RemainAfterExit,ExecStop,Type,GuessMainPID,PIDFile,"
-				 "RootDirectory,RootImage,ActiveState",
-				 stop->shown, err))
+	if (unit_properties_show(
+		    name,
+		    "--property=RemainAfterExit,ExecStop,Type,GuessMainPID,PIDFile,"
+		    "RootDirectory,RootImage,ActiveState,TemporaryFileSystem,BindPaths,"
+		    "BindReadOnlyPaths",
+		    stop->shown, err))
 		return err->rc;
 	if (strlen(stop->shown) + 2 >= SHOWN_BYTES)
 		return err_set(err, RC_CONFIG, "move its commands into a script",
@@ -94,6 +115,8 @@ static int stop_show(const char *name, struct stop *stop, struct err *err)
 
 int undo_is_needed(const char *name, struct err *err)
 {
+	static const char *const mounts[] = { "\nTemporaryFileSystem=", "\nBindPaths=",
+					      "\nBindReadOnlyPaths=" };
 	struct stop stop;
 	const char *shown = stop.shown;
 
@@ -113,6 +136,14 @@ int undo_is_needed(const char *name, struct err *err)
 	if (strstr(shown, "\nRootDirectory=/") || strstr(shown, "\nRootImage=/"))
 		return err_set(err, RC_CONFIG, "call chroot in its commands instead",
 			       "it has a root of its own, where its ExecStop= cannot be watched");
+	for (size_t i = 0; i < sizeof mounts / sizeof *mounts; i++) {
+		const char *line = strstr(shown, mounts[i]);
+
+		if (line && line[strlen(mounts[i])] != '\n')
+			return err_set(err, RC_CONFIG, "call unshare in its commands instead",
+				       "it has %s, under which its ExecStop= cannot be watched",
+				       mounts[i] + 1);
+	}
 	return 1;
 }
 
@@ -152,7 +183,8 @@ static int mark_prepare(const struct keeper *keeper, const char *name, const str
 	if (!rc && (keeper_mark_make(keeper->package->name, mark_path(name, path)) ||
 		    (is_owed && chmod(path, 0644))))
 		rc = -errno;
-	has_failed_to_mark |= rc && (is_owed || stop->has_unmark);
+	if (rc && (is_owed || stop->has_unmark))
+		unmarked_note(name);
 	return rc ? file_failed(MARKS, rc, err) : 0;
 }
 
@@ -167,7 +199,8 @@ int undo_watch(const struct keeper *keeper, const char *name, int has_run, struc
 	struct stop stop;
 
 	if (stop_show(name, &stop, err)) {
-		has_failed_to_mark |= has_run;
+		if (has_run)
+			unmarked_note(name);
 		return err->rc;
 	}
 	if (!stop.undoes)

@@ -522,8 +522,28 @@ stopped_outside() {
 }
 
 @test "S11: the keeper marks a unit whose own command cannot" {
-	unit blind Type=oneshot RemainAfterExit=yes TemporaryFileSystem=/run/holdfast ExecStart=/bin/true ExecStop=/bin/false
+	inside mkdir /run/blind
+	unit blind Type=oneshot RemainAfterExit=yes WorkingDirectory=/run/blind 'ExecStart=/bin/rmdir /run/blind' ExecStop=/bin/false
 	stopped_outside blind true
+}
+
+@test "a unit whose mounts may hide its mark is refused" {
+	for line in TemporaryFileSystem=/run/holdfast BindPaths=/srv:/run/holdfast BindReadOnlyPaths=/run; do
+		gains_stop hiding false "$line"
+		run -1 validate 'systemd_unit hiding'
+		[[ $output == *"has ${line%=*}="* ]]
+	done
+}
+
+@test "S1: an ExecStop that the keeper kills leaves something, also if its unit forgives that" {
+	for line in 'ExecStop=-/bin/sleep 1062' $'ExecStop=/bin/sleep 1062\nSuccessExitStatus=SIGKILL'; do
+		gains_stop lenient true "$line"
+		start 'systemd_unit lenient' 'unit_halt_timeout 2'
+		await 'running*'
+		ask tell halted
+		await 'halted*ended*'
+		inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+	done
 }
 
 gains_stop() {
@@ -539,15 +559,17 @@ gains_stop() {
 @test "S1: so does one whose new ExecStop is too long to read" {
 	unit wordy Type=oneshot RemainAfterExit=yes ExecStart=/bin/true
 	inside systemctl daemon-reload
-	start 'systemd_unit wordy'
+	start 'systemd_unit wordy' 'systemd_unit plain'
 	await 'running*'
 	gains_stop wordy false 'ExecStop=/bin/true 192.0.2.1:/srv/export/'{1..300}
 	halt '* halt'
+	run ! logged 'ExecStop= of plain has failed'
 }
 
 @test "S11: one that cannot mark itself is marked though it runs before its turn" {
 	unit usher 'ExecStart=/bin/sleep 1018' '[Unit]' Wants=ushered.service After=ushered.service
-	gains_stop ushered false TemporaryFileSystem=/run/holdfast '[Unit]' PartOf=usher.service
+	inside mkdir /run/ushered
+	gains_stop ushered false WorkingDirectory=/run/ushered 'ExecStart=/bin/rmdir /run/ushered' '[Unit]' PartOf=usher.service
 	start 'systemd_unit usher' 'service_name s' 'service_cmd "/bin/sleep 1009"' 'service_ready_cmd /bin/false' \
 		'service_start_timeout 900' 'systemd_unit ushered'
 	eventually pid_of '/bin/sleep 1009'
