@@ -119,7 +119,4 @@ int undo_watch(const struct keeper *keeper, const char *name, int has_run, struc
 int undo_is_owed(const char *name);
 void undo_forget(const char *name);
 
-/* Before a kill. If that will cut its ExecStop= short, it stays marked. Only a marked unit costs a question. */
-void undo_kill_note(const char *name);
-
 #endif

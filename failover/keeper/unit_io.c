@@ -326,24 +326,18 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	return rc;
 }
 
-static int kill_send(const char *name, struct err *err)
-{
-	undo_kill_note(name);
-	return systemctl("kill", "--signal=KILL", name, NULL, err);
-}
-
 /* A stop keeps Restart= from bringing it back. But a unit that remains after its exit has done what only its ExecStop= undoes,
  * and that must not be killed as soon as it has begun. */
 static int name_kill(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 
-	kill_send(name, err);
+	systemctl("kill", "--signal=KILL", name, NULL, err);
 	if (unit_properties_show(name, "--property=RemainAfterExit,ActiveState", shown, err) == 0 &&
 	    !strchr(name, '*') && remains_after_exit(shown) && is_active(shown))
 		return 0;
 	systemctl("stop", "--no-block", name, NULL, err);
-	return kill_send(name, err);
+	return systemctl("kill", "--signal=KILL", name, NULL, err);
 }
 
 /* S11: systemctl does not wait for its parts. A list that is too long gets shorter as they end. */
@@ -394,8 +388,8 @@ static int unit_kill(const struct keeper *keeper, const struct resource *unit, s
 
 	was_killed = 1;
 	permits_withdraw(keeper, unit, err);
-	/* That must not wait for the list of its parts. */
-	kill_send(unit->name, err);
+	/* That must not wait for any question. */
+	systemctl("kill", "--signal=KILL", unit->name, NULL, err);
 	whole_end(keeper, unit, name_kill, err);
 	while (++unit < resources_end(keeper))
 		if (unit->kind == RESOURCE_AGENT)

@@ -6,10 +6,11 @@
  * in many ways, and forgets how it has ended. So a drop-in adds two commands: the last of the start sets a mark, and the
  * last of the stop clears it. systemd gets to that one only if all commands before it have succeeded.
  * The mark is the mode of a file that is made before the start, so a full /run cannot keep it from being set. 0 means clear.
- * The keeper adds a bit that no command clears when it kills an ExecStop=, for a unit may count that as a success.
+ * Many may kill an ExecStop=: the keeper, an unmount, the kernel. So a unit that counts this as a success is refused.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -23,7 +24,7 @@
 #define MARKS "/run/holdfast/units/started/"
 #define DROP_IN "zz-holdfast-undo.conf"
 #define MARK "/bin/chmod 644 " MARKS
-#define UNMARK "/bin/chmod a-rw " MARKS
+#define UNMARK "/bin/chmod 0 " MARKS
 
 /* "+" runs them as root. With "-" they cannot fail the unit: a start that fails gets no ExecStop=.
  * A command that the timeout has cut short may still exit with 0. */
@@ -66,24 +67,32 @@ void undo_forget(const char *name)
 	chmod(mark_path(name, path), 0);
 }
 
-void undo_kill_note(const char *name)
-{
-	char path[PATH_MAX], shown[SHOWN_BYTES];
-	struct err ignored;
-
-	if (undo_is_owed(name) &&
-	    (unit_properties_show(name, "--property=SubState", shown, &ignored) ||
-	     strstr(shown, "\nSubState=stop\n")) &&
-	    chmod(mark_path(name, path), 0744))
-		unmarked_note(name);
-}
-
 struct stop {
 	char shown[SHOWN_BYTES];
 	int undoes;	    /* it remains after its exit, and has an ExecStop= of its own */
+	int forgives;	    /* one of its own may be killed, and systemd goes on to ours */
 	int has_unmark;	    /* systemd knows our command */
 	int ends_by_unmark; /* and no other follows */
 };
+
+/* A signal is shown by its name. A shell adds 128 to the signal that has ended its command. */
+static int takes_signal_for_success(const char *shown)
+{
+	struct names names;
+
+	FOR_EACH_NAME (status, &names, shown, "\nSuccessExitStatus=") {
+		char *end;
+
+		if (strtoul(status, &end, 10) > 128 || *end)
+			return 1;
+	}
+	return 0;
+}
+
+static int line_has(const char *line, const char *text)
+{
+	return memmem(line, strcspn(line, "\n"), text, strlen(text)) != NULL;
+}
 
 /* Each command of ExecStop= has a line. */
 static int stop_show(const char *name, struct stop *stop, struct err *err)
@@ -91,12 +100,12 @@ static int stop_show(const char *name, struct stop *stop, struct err *err)
 	static const char key[] = "\nExecStop={";
 	int has_own = 0;
 
-	stop->has_unmark = stop->ends_by_unmark = 0;
+	stop->forgives = stop->has_unmark = stop->ends_by_unmark = 0;
 	if (unit_properties_show(
 		    name,
 		    "--property=RemainAfterExit,ExecStop,Type,GuessMainPID,PIDFile,"
 		    "RootDirectory,RootImage,ActiveState,TemporaryFileSystem,BindPaths,"
-		    "BindReadOnlyPaths",
+		    "BindReadOnlyPaths,SuccessExitStatus",
 		    stop->shown, err))
 		return err->rc;
 	if (strlen(stop->shown) + 2 >= SHOWN_BYTES)
@@ -104,13 +113,21 @@ static int stop_show(const char *name, struct stop *stop, struct err *err)
 			       "ExecStop= of %.100s is too long", name);
 	for (const char *at = stop->shown; (at = strstr(at, key));) {
 		at += strlen(key);
-		stop->ends_by_unmark = memmem(at, strcspn(at, "\n"), UNMARK, strlen(UNMARK)) !=
-				       NULL;
+		stop->ends_by_unmark = line_has(at, UNMARK);
 		stop->has_unmark |= stop->ends_by_unmark;
 		has_own |= !stop->ends_by_unmark;
+		stop->forgives |= !stop->ends_by_unmark && line_has(at, " ; ignore_errors=yes ; ");
 	}
+	stop->forgives |= takes_signal_for_success(stop->shown);
 	stop->undoes = has_own && strstr(stop->shown, "\nRemainAfterExit=yes\n");
 	return 0;
+}
+
+static int forgiving_refuse(struct err *err)
+{
+	return err_set(err, RC_CONFIG,
+		       "drop the \"-\", and signals in SuccessExitStatus=; let a script forgive",
+		       "it would count a killed ExecStop= as a success");
 }
 
 int undo_is_needed(const char *name, struct err *err)
@@ -144,7 +161,7 @@ int undo_is_needed(const char *name, struct err *err)
 				       "it has %s, under which its ExecStop= cannot be watched",
 				       mounts[i] + 1);
 	}
-	return 1;
+	return stop.forgives ? forgiving_refuse(err) : 1;
 }
 
 static int file_failed(const char *path, int rc, struct err *err)
@@ -207,6 +224,10 @@ int undo_watch(const struct keeper *keeper, const char *name, int has_run, struc
 		return stop.has_unmark ? drop_in_set(name, 0, err) : 0;
 	if (mark_prepare(keeper, name, &stop, has_run, err))
 		return err->rc;
+	if (stop.forgives && has_run) {
+		unmarked_note(name);
+		return forgiving_refuse(err);
+	}
 	if (!stop.ends_by_unmark && (drop_in_set(name, 1, err) || stop_show(name, &stop, err)))
 		return err->rc;
 	if (!stop.ends_by_unmark)

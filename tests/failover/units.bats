@@ -535,15 +535,25 @@ stopped_outside() {
 	done
 }
 
-@test "S1: an ExecStop that the keeper kills leaves something, also if its unit forgives that" {
-	for line in 'ExecStop=-/bin/sleep 1062' $'ExecStop=/bin/sleep 1062\nSuccessExitStatus=SIGKILL'; do
-		gains_stop lenient true "$line"
-		start 'systemd_unit lenient' 'unit_halt_timeout 2'
-		await 'running*'
-		ask tell halted
-		await 'halted*ended*'
-		inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+@test "S1: a unit is refused if it takes a killed ExecStop for a success" {
+	for line in ExecStop=-/bin/true SuccessExitStatus={SIGKILL,'5 143'}; do
+		gains_stop lenient true "$line" ExecStop=/bin/true
+		run -1 validate 'systemd_unit lenient'
+		[[ $output == *'would count a killed ExecStop= as a success'* ]]
 	done
+	gains_stop lenient true 'SuccessExitStatus=5 6' # as the unit of an init script has
+	validate 'systemd_unit lenient'
+}
+
+@test "S1: one that begins to do so while it runs leaves something" {
+	gains_stop mellow true
+	start 'systemd_unit mellow' 'unit_halt_timeout 2'
+	await 'running*'
+	gains_stop mellow true 'ExecStop=-/bin/sleep 1062'
+	ask tell halted
+	await 'halted*ended*'
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+	logged 'would count a killed ExecStop= as a success'
 }
 
 gains_stop() {
