@@ -195,8 +195,8 @@ plug_state() { awk -v n="$1" '$1 == n { print $2 }' "$store"; }
 	local feeder=$!
 	"$agent" <"$dir/pipe" >"$dir/out" 2>"$dir/err" 3>&- &
 	local pid=$!
-	# Signal 15 has a handler; the sanitizers have theirs for others long before.
-	until (((0x$(sed -n 's/^SigCgt:[[:space:]]*//p' "/proc/$pid/status") >> 14) & 1)); do
+	# Signal 15 has a handler; the sanitizers have theirs for others long before. So has the shell, just after its fork.
+	until [ "/proc/$pid/exe" -ef "$agent" ] && (((0x$(sed -n 's/^SigCgt:[[:space:]]*//p' "/proc/$pid/status") >> 14) & 1)); do
 		sleep 0.01
 	done
 	kill "$pid"
