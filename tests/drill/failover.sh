@@ -78,11 +78,13 @@ is_survived() {
 # The machine may have been reset meanwhile.
 if_up() { nodes "$@" 2>/dev/null || true; }
 
-# A daemon that waits for a disk takes its time to die. Until then, a start would pass it over.
+# A daemon that waits for a disk takes its time to die, and a start would pass it over. "nodes kill" waits for its end.
 fail_kill() {
 	# shellcheck disable=SC2016 # for the machine's shell
-	if_up on "$victim" timeout 120 sh -c 'kill -KILL "$(pgrep --oldest --exact "$0")" &&
-		while [ -e "/run/holdfast/$0.started" ]; do sleep 0.02; done' "$1"
+	case $1 in
+	postgres | holdfast-keeper) if_up on "$victim" sh -c 'kill -KILL "$(pgrep --oldest --exact "$0")"' "$1" ;;
+	*) if_up kill "$victim" "$1" ;;
+	esac
 	lasts
 	[ ! -e "$NODES/$victim/run/booted" ] || if_up start "$victim"
 }
