@@ -189,16 +189,18 @@ plug_state() { awk -v n="$1" '$1 == n { print $2 }' "$store"; }
 	[ "$(plug_state a)" = on ]
 }
 
+# The sanitizers catch other signals long before. The shell catches this one just after its fork.
+agent_catches_term() {
+	[ "/proc/$1/exe" -ef "$agent" ] && (((0x$(sed -n 's/^SigCgt:[[:space:]]*//p' "/proc/$1/status") >> 14) & 1))
+}
+
 @test "options that do not arrive end with a cause" {
 	mkfifo "$dir/pipe"
 	sleep 60 >"$dir/pipe" 3>&- &
 	local feeder=$!
 	"$agent" <"$dir/pipe" >"$dir/out" 2>"$dir/err" 3>&- &
 	local pid=$!
-	# Signal 15 has a handler; the sanitizers have theirs for others long before. So has the shell, just after its fork.
-	until [ "/proc/$pid/exe" -ef "$agent" ] && (((0x$(sed -n 's/^SigCgt:[[:space:]]*//p' "/proc/$pid/status") >> 14) & 1)); do
-		sleep 0.01
-	done
+	eventually agent_catches_term "$pid"
 	kill "$pid"
 	wait "$pid" || true
 	kill "$feeder"
