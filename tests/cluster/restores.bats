@@ -9,8 +9,8 @@ load nodes
 setup() { nodes_setup; }
 teardown() { nodes_teardown; }
 
-# The folder itself stays, as after the restore of a whole disk.
-backup() { mkdir backup && cp -p "$NODES/$1/state"/{member,cluster.conf} backup; }
+# The folder itself stays, as after the restore of a whole disk. cp fails if clusterd replaces a file meanwhile.
+backup() { mkdir backup && eventually cp -p "$NODES/$1/state"/{member,cluster.conf} backup; }
 restore() { cp -p backup/* "$NODES/$1/state"; }
 
 answers_ok() { [[ $(nodes ask "$@") == *'"ok":true'* ]]; }

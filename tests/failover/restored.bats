@@ -18,7 +18,7 @@ restored_after() {
 	[ -z "$was_detached" ] || eventually on a holdfast package move db c
 	eventually on c cmhaltnode ${was_detached:+-d}
 	members a
-	cp -a "$NODES/a/state" backup
+	eventually cp -aT "$NODES/a/state" backup
 	on c cmrunnode
 	eventually on a holdfast package stop db
 	eventually "$@"
