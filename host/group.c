@@ -368,11 +368,14 @@ int group_ensure(const char *name, struct err *err)
 int group_enter(const char *name, pid_t pid)
 {
 	char text[16], path[PATH_BYTES];
+	int rc;
 
 	snprintf(text, sizeof text, "%d", (int)pid);
-	if (note_get(name, NOTE_PATH, path, sizeof path) == 0)
+	/* Version 2 comes second: a closed group must leave nobody there, or its removal fails. */
+	rc = file_write(hierarchy, name, "all/cgroup.procs", text);
+	if (rc == 0 && note_get(name, NOTE_PATH, path, sizeof path) == 0)
 		file_write(unified, path, "cgroup.procs", text);
-	return file_write(hierarchy, name, "all/cgroup.procs", text);
+	return rc;
 }
 
 void group_leave(const char *name)

@@ -8,12 +8,15 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#include "host/file.h"
 #include "host/group.h"
 
 static char name[GROUP_NAME_BYTES];
@@ -64,6 +67,20 @@ static void nothing_enters_a_closed_group(void **state)
 	assert_int_not_equal(group_enter(name, child), 0);
 }
 
+/* It would keep the group of version 2, which nothing names after the removal. */
+static void who_was_refused_is_in_no_new_group(void **state)
+{
+	char path[32], groups[8192];
+
+	(void)state;
+	begin();
+	assert_true(group_close(name));
+	assert_int_not_equal(group_enter(name, child), 0);
+	snprintf(path, sizeof path, "/proc/%d/cgroup", (int)child);
+	assert_true(file_read(path, groups, sizeof groups) > 0);
+	assert_null(strstr(groups, name));
+}
+
 /* S1 */
 static void a_group_that_cannot_be_read_does_not_look_empty(void **state)
 {
@@ -87,6 +104,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_teardown(a_group_with_a_process_does_not_close, end),
 		cmocka_unit_test_teardown(nothing_enters_a_closed_group, end),
+		cmocka_unit_test_teardown(who_was_refused_is_in_no_new_group, end),
 		cmocka_unit_test_teardown(a_group_that_cannot_be_read_does_not_look_empty, end),
 	};
 

@@ -47,10 +47,11 @@ groups_clean() {
 		            except OSError:
 		                time.sleep(0.02)
 		        unified = os.getxattr(group, "user.holdfast.v2").decode()
-		        os.rmdir(group)
+		        # Version 2 first, with the groups inside it: if that fails, the note is there for the next try.
 		        for place in "/sys/fs/cgroup/", "/sys/fs/cgroup/unified/":
-		            if os.path.isdir(place + unified):
-		                os.rmdir(place + unified)
+		            for folder, _, _ in os.walk(place + unified, topdown=False):
+		                os.rmdir(folder)
+		        os.rmdir(group)
 		    except (OSError, ValueError):
 		        pass
 	PY
