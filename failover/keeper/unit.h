@@ -108,15 +108,18 @@ int unit_boot_check(const char *name, struct err *err);
 
 /* ---- unit_undo_io.c ---- */
 
-/* Does its start do what only its ExecStop= undoes? 1 or 0. RC_CONFIG if it does, but could not be stopped in order. */
+/* Does its start do what only its stop commands undo? 1 or 0. RC_CONFIG if it does, but could not be stopped in order. */
 int undo_is_needed(const char *name, struct err *err);
 
 /* Have systemd keep the mark of such a unit, and of no other. Mark it if it is active, or has run unwatched.
  * That may reload systemd. */
 int undo_watch(const struct keeper *keeper, const char *name, int has_run, struct err *err);
 
-/* Is it marked? For a unit that is down, this means that its start has not been undone. */
-int undo_is_owed(const char *name);
+/* Does its mark show a whole start, with no ExecStop= since? */
+int undo_knows_start(const char *name);
+
+/* Of a unit that is down. NOT_UNDONE: what its start has done may still be there. */
+int undo_check(const char *name, struct err *err);
 void undo_forget(const char *name);
 
 #endif

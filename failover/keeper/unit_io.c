@@ -295,7 +295,7 @@ static void later_watch(const struct keeper *keeper, const struct resource *unit
 {
 	while (++unit < resources_end(keeper))
 		if (unit->kind == RESOURCE_UNIT && unit_is_seen_active(unit->name) &&
-		    !undo_is_owed(unit->name))
+		    !undo_knows_start(unit->name))
 			watch_renew(keeper, unit);
 }
 
@@ -312,7 +312,7 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	}
 	for (; rc == CHECK_UNREACHED; rc = unit_check(keeper, unit, err))
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-	if (!rc && !undo_is_owed(unit->name))
+	if (!rc && !undo_knows_start(unit->name))
 		watch_renew(keeper, unit);
 	later_watch(keeper, unit);
 	parts_learn(keeper, unit);
@@ -409,7 +409,7 @@ static int failure_reset(const char *name, struct err *err)
 		return err->rc;
 	if (has_failed_to_stop(shown))
 		keeper_say("unit %s: its ExecStop= has failed", name);
-	if (!undo_is_owed(name))
+	if (!undo_check(name, &(struct err){ 0 }))
 		systemctl("reset-failed", "--quiet", name, NULL, err);
 	return 0;
 }
@@ -570,12 +570,8 @@ static int units_clear(const struct keeper *keeper, const struct resource *from,
 static int leftovers_tell(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
 	for (; from < resources_end(keeper); from++)
-		if (from->kind == RESOURCE_UNIT && undo_is_owed(from->name))
-			return err_set(err, NOT_UNDONE,
-				       "see systemctl status, and clear up before you start the "
-				       "package again",
-				       "ExecStop= of %.100s has failed, or has not run",
-				       from->name);
+		if (from->kind == RESOURCE_UNIT && undo_check(from->name, err))
+			return err->rc;
 	return 0;
 }
 
@@ -625,7 +621,7 @@ static int unit_stop(const struct keeper *keeper, const struct resource *unit, s
 {
 	/* systemd may stop others with it. */
 	for (const struct resource *it = keeper->package->resources; it < unit; it++)
-		if (it->kind == RESOURCE_UNIT && !undo_is_owed(it->name))
+		if (it->kind == RESOURCE_UNIT && !undo_knows_start(it->name))
 			watch_renew(keeper, it);
 	later_watch(keeper, unit);
 	return permits_withdraw(keeper, unit, err) ?: alone_stop(keeper, unit, err)

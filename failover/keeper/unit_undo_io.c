@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * unit_undo_io.c - the proof that a unit's ExecStop= has run to its end (S1, S11). Caller: unit_io.c; see unit.h.
+ * unit_undo_io.c - the proof that a unit's start has been undone (S1, S11). Caller: unit_io.c; see unit.h.
  *
  * A unit that remains after its exit may have added an address or an export. No process shows that. systemd skips ExecStop=
- * in many ways, and forgets how it has ended. So a drop-in adds two commands: the last of the start sets a mark, and the
- * last of the stop clears it. systemd gets to that one only if all commands before it have succeeded.
+ * in many ways, also after a failed start, and forgets how it has ended. So a drop-in adds commands that set and clear a mark.
+ * systemd gets to a command only if those before it in its list have succeeded.
+ *
+ *	BEGUN	set before the start; cleared after the unit's ExecStopPost=, or after its ExecStop= if it has only that
+ *	STARTED	set after the start; cleared after its ExecStop=
+ *
  * The mark is the mode of a file that is made before the start, so a full /run cannot keep it from being set. 0 means clear.
- * Many may kill an ExecStop=: the keeper, an unmount, the kernel. So a unit that counts this as a success is refused.
+ * Many may kill a stop command: the keeper, an unmount, the kernel. So a unit that counts this as a success is refused.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -23,16 +27,24 @@
 
 #define MARKS "/run/holdfast/units/started/"
 #define DROP_IN "zz-holdfast-undo.conf"
-#define MARK "/bin/chmod 644 " MARKS
-#define UNMARK "/bin/chmod 0 " MARKS
+#define CLEAR_UP "see systemctl status, and clear up before you start the package again"
 
-/* "+" runs them as root. With "-" they cannot fail the unit: a start that fails gets no ExecStop=.
- * A command that the timeout has cut short may still exit with 0. */
-static const char drop_in[] =
-	"# Holdfast has written this. The mode 644 shows that ExecStop= has not run to its end.\n"
-	"[Service]\n"
-	"ExecStartPost=-+" MARK "%n\n"
-	"ExecStop=-+/bin/sh -c 'test $$SERVICE_RESULT = timeout || exec \"$$@\"' sh " UNMARK "%n\n";
+enum { BEGUN = S_IRWXG | S_IRWXO, STARTED = S_IRWXU };
+
+#define CHMOD(mode) "/bin/chmod " mode " " MARKS
+
+/* "+" runs them as root. With "-" they cannot fail the unit. A command that the timeout has cut short may still exit with 0. */
+#define SET(key, mode) key "=-+" CHMOD(mode) "%n\n"
+#define CLEAR(key, mode)                                                                           \
+	key "=-+/bin/sh -c 'test $$SERVICE_RESULT = timeout || exec \"$$@\"' sh " CHMOD(mode) "%n" \
+											      "\n"
+#define HEAD                                                                                       \
+	"# Holdfast has written this. A mode other than 0 shows that the start has not been "      \
+	"undone.\n"                                                                                \
+	"[Service]\n" SET("ExecCondition", "go=r") SET("ExecStartPost", "644")
+
+static const char drop_in_plain[] = HEAD CLEAR("ExecStop", "0");
+static const char drop_in_post[] = HEAD CLEAR("ExecStop", "u=") CLEAR("ExecStopPost", "go=");
 
 static const char *mark_path(const char *name, char path[PATH_MAX])
 {
@@ -51,13 +63,33 @@ static void unmarked_note(const char *name)
 	json_object_set_new(unmarked, name, json_true());
 }
 
-int undo_is_owed(const char *name)
+static mode_t mark_read(const char *name)
 {
 	char path[PATH_MAX];
 	struct stat st;
 
-	return json_object_get(unmarked, name) ||
-	       (stat(mark_path(name, path), &st) == 0 && st.st_mode & ACCESSPERMS);
+	if (json_object_get(unmarked, name))
+		return STARTED | BEGUN;
+	return stat(mark_path(name, path), &st) == 0 ? st.st_mode & ACCESSPERMS : 0;
+}
+
+int undo_knows_start(const char *name)
+{
+	return (mark_read(name) & STARTED) != 0;
+}
+
+int undo_check(const char *name, struct err *err)
+{
+	const mode_t mark = mark_read(name);
+
+	if (mark & STARTED)
+		return err_set(err, NOT_UNDONE, CLEAR_UP,
+			       "ExecStop= of %.100s has failed, or is not known to have run", name);
+	if (mark & BEGUN)
+		return err_set(err, NOT_UNDONE, CLEAR_UP,
+			       "no ExecStopPost= of %.100s has run to its end and undone its start",
+			       name);
+	return 0;
 }
 
 void undo_forget(const char *name)
@@ -67,12 +99,21 @@ void undo_forget(const char *name)
 	chmod(mark_path(name, path), 0);
 }
 
+/* The commands of one key, such as ExecStop=. */
+struct commands {
+	int has_own;	  /* of the unit */
+	int forgives;	  /* one of those may be killed, and systemd goes on to the next */
+	int has_ours;	  /* of the drop-in */
+	const char *last; /* its line; "" if there is none */
+};
+
 struct stop {
 	char shown[SHOWN_BYTES];
-	int undoes;	    /* it remains after its exit, and has an ExecStop= of its own */
-	int forgives;	    /* one of its own may be killed, and systemd goes on to ours */
-	int has_unmark;	    /* systemd knows our command */
-	int ends_by_unmark; /* and no other follows */
+	int undoes;	     /* it remains after its exit, and has stop commands of its own */
+	int has_post;	     /* one of them is an ExecStopPost= */
+	int forgives;	     /* one of them may be killed, and systemd goes on to ours */
+	int has_drop_in;     /* systemd knows a command of ours */
+	const char *lacking; /* a key where our command is missing or out of place; NULL: none */
 };
 
 /* A signal is shown by its name. A shell adds 128 to the signal that has ended its command. */
@@ -94,32 +135,54 @@ static int line_has(const char *line, const char *text)
 	return memmem(line, strcspn(line, "\n"), text, strlen(text)) != NULL;
 }
 
-/* Each command of ExecStop= has a line. */
+/* Each command has a line that begins with `key`. */
+static struct commands commands_read(const char *shown, const char *key)
+{
+	struct commands commands = { .last = "" };
+
+	for (const char *at = shown; (at = strstr(at, key));) {
+		commands.last = at += strlen(key);
+		if (line_has(at, MARKS)) {
+			commands.has_ours = 1;
+			continue;
+		}
+		commands.has_own = 1;
+		commands.forgives |= line_has(at, " ; ignore_errors=yes ; ");
+	}
+	return commands;
+}
+
 static int stop_show(const char *name, struct stop *stop, struct err *err)
 {
-	static const char key[] = "\nExecStop={";
-	int has_own = 0;
+	const char *shown = stop->shown;
+	struct commands first, post;
 
-	stop->forgives = stop->has_unmark = stop->ends_by_unmark = 0;
-	if (unit_properties_show(
-		    name,
-		    "--property=RemainAfterExit,ExecStop,Type,GuessMainPID,PIDFile,"
-		    "RootDirectory,RootImage,ActiveState,TemporaryFileSystem,BindPaths,"
-		    "BindReadOnlyPaths,SuccessExitStatus",
-		    stop->shown, err))
+	if (unit_properties_show(name,
+				 "--property=RemainAfterExit,ExecCondition,ExecStartPost,ExecStop,"
+				 "ExecStopPost,Type,GuessMainPID,PIDFile,RootDirectory,RootImage,"
+				 "ActiveState,TemporaryFileSystem,BindPaths,BindReadOnlyPaths,"
+				 "SuccessExitStatus",
+				 stop->shown, err))
 		return err->rc;
-	if (strlen(stop->shown) + 2 >= SHOWN_BYTES)
-		return err_set(err, RC_CONFIG, "move its commands into a script",
-			       "ExecStop= of %.100s is too long", name);
-	for (const char *at = stop->shown; (at = strstr(at, key));) {
-		at += strlen(key);
-		stop->ends_by_unmark = line_has(at, UNMARK);
-		stop->has_unmark |= stop->ends_by_unmark;
-		has_own |= !stop->ends_by_unmark;
-		stop->forgives |= !stop->ends_by_unmark && line_has(at, " ; ignore_errors=yes ; ");
-	}
-	stop->forgives |= takes_signal_for_success(stop->shown);
-	stop->undoes = has_own && strstr(stop->shown, "\nRemainAfterExit=yes\n");
+	if (strlen(shown) + 2 >= SHOWN_BYTES)
+		return err_set(err, RC_CONFIG, "move them into a script",
+			       "the commands of %.100s are too long", name);
+	first = commands_read(shown, "\nExecStop={");
+	post = commands_read(shown, "\nExecStopPost={");
+	stop->undoes = (first.has_own || post.has_own) && strstr(shown, "\nRemainAfterExit=yes\n");
+	stop->has_post = post.has_own;
+	stop->forgives = first.forgives || post.forgives || takes_signal_for_success(shown);
+	stop->has_drop_in = first.has_ours;
+	if (!line_has(first.last, post.has_own ? CHMOD("u=") : CHMOD("0")))
+		stop->lacking = "ExecStop=";
+	else if (post.has_own && !line_has(post.last, MARKS))
+		stop->lacking = "ExecStopPost=";
+	else if (!commands_read(shown, "\nExecStartPost={").has_ours)
+		stop->lacking = "ExecStartPost=";
+	else if (!commands_read(shown, "\nExecCondition={").has_ours)
+		stop->lacking = "ExecCondition=";
+	else
+		stop->lacking = NULL;
 	return 0;
 }
 
@@ -127,7 +190,7 @@ static int forgiving_refuse(struct err *err)
 {
 	return err_set(err, RC_CONFIG,
 		       "drop the \"-\", and signals in SuccessExitStatus=; let a script forgive",
-		       "it would count a killed ExecStop= as a success");
+		       "it would count a killed stop command as a success");
 }
 
 int undo_is_needed(const char *name, struct err *err)
@@ -169,17 +232,18 @@ static int file_failed(const char *path, int rc, struct err *err)
 	return err_set(err, RC_INTERNAL, "see df -i /run", "%.200s: %s", path, strerror(-rc));
 }
 
-static int drop_in_set(const char *name, int is_wanted, struct err *err)
+/* `text` NULL: remove it. */
+static int drop_in_set(const char *name, const char *text, struct err *err)
 {
 	char path[PATH_MAX], id[UNIT_NAME_BYTES];
 	int rc = 0;
 
 	snprintf(path, sizeof path, "/run/systemd/system/%s.d/" DROP_IN, unit_id(name, id));
-	if (is_wanted)
-		rc = folder_make_for(path, 0755) ?: file_replace(path, drop_in, strlen(drop_in));
+	if (text)
+		rc = folder_make_for(path, 0755) ?: file_replace(path, text, strlen(text));
 	if (rc)
 		return file_failed(path, rc, err);
-	if (is_wanted ? chmod(path, 0644) : unlink(path) && errno != ENOENT)
+	if (text ? chmod(path, 0644) : unlink(path) && errno != ENOENT)
 		return file_failed(path, -errno, err);
 	return keeper_run((const char *const[]){ "systemctl", "daemon-reload", NULL }, NULL, 0, err)
 		       ? err->rc
@@ -191,24 +255,20 @@ static int drop_in_set(const char *name, int is_wanted, struct err *err)
 static int mark_prepare(const struct keeper *keeper, const char *name, const struct stop *stop,
 			int has_run, struct err *err)
 {
+	const int is_changing = strstr(stop->shown, "\nActiveState=activating\n") ||
+				strstr(stop->shown, "\nActiveState=deactivating\n");
 	const int is_owed = strstr(stop->shown, "\nActiveState=active\n") ||
 			    strstr(stop->shown, "\nActiveState=reloading\n") ||
-			    (has_run && !stop->has_unmark);
+			    (stop->lacking && (has_run || is_changing));
 	char path[PATH_MAX];
 	int rc = folder_make(MARKS, FOLDER_UNLISTED);
 
 	if (!rc && (keeper_mark_make(keeper->package->name, mark_path(name, path)) ||
 		    (is_owed && chmod(path, 0644))))
 		rc = -errno;
-	if (rc && (is_owed || stop->has_unmark))
+	if (rc && (is_owed || stop->has_drop_in))
 		unmarked_note(name);
 	return rc ? file_failed(MARKS, rc, err) : 0;
-}
-
-static int overruled(const char *name, const char *key, struct err *err)
-{
-	return err_set(err, RC_CONFIG, "see systemctl cat, and rename that drop-in",
-		       "a drop-in after " DROP_IN " sets %s of %.100s", key, name);
 }
 
 int undo_watch(const struct keeper *keeper, const char *name, int has_run, struct err *err)
@@ -221,18 +281,18 @@ int undo_watch(const struct keeper *keeper, const char *name, int has_run, struc
 		return err->rc;
 	}
 	if (!stop.undoes)
-		return stop.has_unmark ? drop_in_set(name, 0, err) : 0;
+		return stop.has_drop_in ? drop_in_set(name, NULL, err) : 0;
 	if (mark_prepare(keeper, name, &stop, has_run, err))
 		return err->rc;
 	if (stop.forgives && has_run) {
 		unmarked_note(name);
 		return forgiving_refuse(err);
 	}
-	if (!stop.ends_by_unmark && (drop_in_set(name, 1, err) || stop_show(name, &stop, err)))
+	if (stop.lacking && (drop_in_set(name, stop.has_post ? drop_in_post : drop_in_plain, err) ||
+			     stop_show(name, &stop, err)))
 		return err->rc;
-	if (!stop.ends_by_unmark)
-		return overruled(name, "ExecStop=", err);
-	if (unit_properties_show(name, "--property=ExecStartPost", stop.shown, err))
-		return err->rc;
-	return strstr(stop.shown, MARK) ? 0 : overruled(name, "ExecStartPost=", err);
+	if (stop.lacking)
+		return err_set(err, RC_CONFIG, "see systemctl cat, and rename that drop-in",
+			       "a drop-in after " DROP_IN " sets %s of %.100s", stop.lacking, name);
+	return 0;
 }

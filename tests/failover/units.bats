@@ -56,7 +56,7 @@ setup_file() {
 	unit tidy Type=oneshot RemainAfterExit=yes ExecStart=/bin/true 'ExecStop=/bin/sleep 0.3' 'ExecStop=/bin/touch /run/tidied'
 	unit needy 'ExecStart=/bin/sleep 1018' '[Unit]' Wants=botched.service After=botched.service
 	unit login 'ExecStart=/bin/sleep 1001' PAMName=login
-	unit unborn Type=oneshot RemainAfterExit=yes ExecStart=/bin/false ExecStop=/bin/true
+	unit unborn Type=oneshot RemainAfterExit=yes ExecStart=/bin/false
 	unit masking RemainAfterExit=yes 'ExecStart=/bin/sleep 1001' ExecStop=/bin/true
 	unit vanishing Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true
 	unit reloading Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true 'ExecReload=-/bin/sleep 1019'
@@ -536,10 +536,10 @@ stopped_outside() {
 }
 
 @test "S1: a unit is refused if it takes a killed ExecStop for a success" {
-	for line in ExecStop=-/bin/true SuccessExitStatus={SIGKILL,'5 143'}; do
+	for line in ExecStop{,Post}=-/bin/true SuccessExitStatus={SIGKILL,'5 143'}; do
 		gains_stop lenient true "$line" ExecStop=/bin/true
 		run -1 validate 'systemd_unit lenient'
-		[[ $output == *'would count a killed ExecStop= as a success'* ]]
+		[[ $output == *'would count a killed stop command as a success'* ]]
 	done
 	gains_stop lenient true 'SuccessExitStatus=5 6' # as the unit of an init script has
 	validate 'systemd_unit lenient'
@@ -553,7 +553,7 @@ stopped_outside() {
 	ask tell halted
 	await 'halted*ended*'
 	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
-	logged 'would count a killed ExecStop= as a success'
+	logged 'would count a killed stop command as a success'
 }
 
 gains_stop() {
@@ -599,15 +599,65 @@ gains_stop() {
 
 @test "a drop-in that would keep the mark from being set is refused" {
 	unit muted Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true
-	printf '%s\n' '[Service]' ExecStartPost= | inside install -Dm644 /dev/stdin /run/systemd/user/muted.service.d/zzz.conf
-	inside systemctl daemon-reload
-	start 'systemd_unit muted'
-	await 'halted start here none ended*sets ExecStartPost=*'
+	for line in ExecCondition= ExecStartPost= ExecStopPost=/bin/true; do
+		printf '%s\n' '[Service]' "$line" | inside install -Dm644 /dev/stdin /run/systemd/user/muted.service.d/zzz.conf
+		inside systemctl daemon-reload
+		start 'systemd_unit muted'
+		await "halted start here none ended*sets ${line%=*}=*"
+	done
 }
 
-@test "S11: so does a unit whose file has gone, but not one that has failed to start" {
-	start 'systemd_unit unborn'
+@test "S11: a start that fails or is cut short leaves something, unless ExecStopPost undoes it" {
+	local ending post
+	for ending in '/bin/false' '/bin/sleep 1063'; do
+		for post in ':halt' 'ExecStopPost=/bin/false:halt' 'ExecStopPost=/bin/sleep 0.2:none'; do
+			inside rm -f /run/begun
+			unit halfway Type=oneshot RemainAfterExit=yes 'ExecStart=/bin/touch /run/begun' "ExecStart=$ending" \
+				ExecStop=/bin/true "${post%:*}"
+			inside systemctl daemon-reload
+			start 'systemd_unit halfway' 'unit_start_timeout 900'
+			eventually inside test -e /run/begun
+			[ "$ending" = /bin/false ] || ask tell halted
+			await "halted * ${post#*:} ended*"
+			[ "${post#*:}" = none ] || await '*no ExecStopPost= of halfway has run to its end*'
+		done
+	done
+}
+
+@test "S11: a unit that is found in its start or reload, with no watch yet, is stopped and leaves something" {
+	unit early Type=oneshot RemainAfterExit=yes 'ExecStart=/bin/sleep 1064' ExecStop=/bin/true
+	unit rereads Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true 'ExecReload=/bin/sleep 1064'
+	inside systemctl daemon-reload
+	inside systemctl start rereads
+	for job in start:early reload:rereads; do
+		inside systemctl "${job%:*}" --no-block "${job#*:}"
+		eventually pid_of '/bin/sleep 1064'
+		start "systemd_unit ${job#*:}"
+		await "halted * halt ended*"
+		is_gone '/bin/sleep 1064'
+		inside rm -r "/run/holdfast/packages/$P"
+	done
+}
+
+@test "a unit that its ExecCondition keeps from starting leaves nothing" {
+	gains_stop unwilling true ExecCondition=/bin/false
+	start 'systemd_unit unwilling'
 	await 'halted start* none ended*'
+}
+
+@test "S11: ExecStopPost is watched as ExecStop is, and stands in for none that has failed" {
+	local lines
+	for lines in 'true true:none none' 'true false:* halt' 'false true:* halt' ' false:* halt' ' true:none none'; do
+		set -- "${lines%% *}" "${lines#* }"
+		unit posted Type=oneshot RemainAfterExit=yes ExecStart=/bin/true "ExecStop=${1:+/bin/$1}" "ExecStopPost=/bin/${2%:*}"
+		inside systemctl daemon-reload
+		start 'systemd_unit posted'
+		await 'running*'
+		halt "${2#*:}"
+	done
+}
+
+@test "S11: a unit whose file has gone leaves something" {
 	start 'systemd_unit vanishing'
 	await 'running*'
 	inside rm /run/systemd/user/vanishing.service
