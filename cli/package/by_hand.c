@@ -141,8 +141,10 @@ int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf)
 	if (absent_drain(admin, conf, node_bit(admin->self)))
 		return admin->err.rc;
 	/* It may have been started again meanwhile. */
+	if (keeper_read(name, &report, NULL))
+		report = (struct keeper_report){ 0 };
 	if (by_hand_has_trace(name))
-		keeper_forget(name);
+		keeper_forget(name, &report);
 	by_hand_record_tidy(admin);
 	if (by_hand_has_trace(name) || (keeper_read(name, &report, NULL) == 0 && report.state))
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list, and try again",

@@ -101,6 +101,32 @@ static void folder_empty(const char *name, const char *spared)
 	closedir(folder);
 }
 
+static void folder_remove(const char *name)
+{
+	char path[PATH_MAX];
+
+	/* Its lock keeps a start out, so it goes last. */
+	folder_empty(name, "alive");
+	unlink(keeper_path(path, name, "alive"));
+	rmdir(keeper_path(path, name, ""));
+}
+
+/* Lock the file `alive`, as a keeper does. Returns its descriptor, or -1 and errno (EAGAIN: somebody else has it). */
+static int alive_lock(const char *name)
+{
+	struct flock both = { .l_type = F_WRLCK }, second = { .l_type = F_UNLCK, .l_start = 1 };
+	char path[PATH_MAX];
+	const int fd = open(keeper_path(path, name, "alive"), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	struct stat st;
+
+	if (fd < 0 || (fcntl(fd, F_OFD_SETLK, &both) == 0 && fcntl(fd, F_OFD_SETLK, &second) == 0 &&
+		       fstat(fd, &st) == 0 && st.st_nlink))
+		return fd;
+	close(fd);
+	errno = EAGAIN;
+	return -1;
+}
+
 /* ---- starting ---- */
 
 static int keeper_spawn(const char *program, const char *name, int alive, struct err *err)
@@ -153,7 +179,6 @@ static int folder_fill(const char *name, const char *text, const struct keeper_o
 int keeper_start(const char *name, const char *text, const struct keeper_order *order,
 		 struct err *err)
 {
-	struct flock both = { .l_type = F_WRLCK }, second = { .l_type = F_UNLCK, .l_start = 1 };
 	char path[PATH_MAX], program[PATH_MAX];
 	int alive, rc;
 
@@ -166,19 +191,19 @@ int keeper_start(const char *name, const char *text, const struct keeper_order *
 		return err_set(err, RC_STATE, NULL, "package %s is not on this machine", name);
 	if (mkdir(keeper_path(path, name, ""), 0700) && folder_make(path, 0700))
 		return folder_failed(name, err);
-	alive = open(keeper_path(path, name, "alive"), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	alive = alive_lock(name);
+	if (alive < 0 && errno == EAGAIN)
+		return err_set(err, RC_BUSY, NULL, "package %s has a keeper on this machine", name);
 	if (alive < 0)
 		return folder_failed(name, err);
-	if (fcntl(alive, F_OFD_SETLK, &both) || fcntl(alive, F_OFD_SETLK, &second))
-		rc = err_set(err, RC_BUSY, NULL, "package %s has a keeper on this machine", name);
-	else if (text && ftruncate(alive, 0))
+	if (text && ftruncate(alive, 0))
 		rc = folder_failed(name, err);
 	else
 		rc = text ? folder_fill(name, text, order, err) : keeper_tell(name, order, err);
 	if (rc == 0) {
 		rc = keeper_spawn(program, name, alive, err);
 		if (rc && text)
-			keeper_forget(name);
+			folder_remove(name);
 	}
 	close(alive);
 	return rc;
@@ -322,12 +347,33 @@ void keeper_kill(const char *name)
 	json_decref(memory);
 }
 
-void keeper_forget(const char *name)
+int keeper_reports_are_same(const struct keeper_report *one, const struct keeper_report *other)
 {
-	char path[PATH_MAX];
+	json_t *first = fields_pack(keeper_report_fields, one);
+	json_t *second = fields_pack(keeper_report_fields, other);
+	const int are_same = json_equal(first, second);
 
-	folder_empty(name, "");
-	rmdir(keeper_path(path, name, ""));
+	json_decref(first);
+	json_decref(second);
+	return are_same;
+}
+
+int keeper_forget(const char *name, const struct keeper_report *seen)
+{
+	const int alive = alive_lock(name);
+	struct keeper_report now;
+	int may_go;
+
+	/* Without its folder there is nothing to forget. Without room for `alive` nothing can start. */
+	if (alive < 0 && errno != ENOSPC)
+		return errno == ENOENT;
+	may_go = keeper_read(name, &now, NULL) ||
+		 (now.state == COPY_HALTED && keeper_reports_are_same(&now, seen));
+	if (may_go)
+		folder_remove(name);
+	if (alive >= 0)
+		close(alive);
+	return may_go;
 }
 
 void keeper_log_path(const char *name, const char *log_file, char *path, size_t size)

@@ -125,8 +125,12 @@ void keeper_end(const char *name);
 /* For a keeper that does not obey: SIGKILL to it and to all processes of its package. This may wait. */
 void keeper_kill(const char *name);
 
-/* Take the files of a halted package away. */
-void keeper_forget(const char *name);
+/* As they stand in the file. */
+int keeper_reports_are_same(const struct keeper_report *one, const struct keeper_report *other);
+
+/* Take the files of a halted package away, if its report is still `seen`. Returns whether they are gone.
+ * S11: a start by hand may have come since, and its files are all that tells of it. No start comes in between. */
+int keeper_forget(const char *name, const struct keeper_report *seen);
 
 /* Call `changed` at once for each package that is here. Later call it from the loop, when a report has changed or a
  * keeper has ended. Once in a process. */

@@ -47,6 +47,16 @@ static int log_has_unreadable(void)
 	return 0;
 }
 
+static void local_forget(struct local *local)
+{
+	if (keeper_forget(local->name, &local->report)) {
+		local->has_keeper = 0;
+		return;
+	}
+	machine_read(local->name);
+	packaged.rest_until = mono_add_ms(clock_now(), AGAIN_MS);
+}
+
 /* The package was removed before its last report was forgotten. That is the admin's word that nothing is left. */
 static void removed_local_forget(struct local *local)
 {
@@ -56,8 +66,7 @@ static void removed_local_forget(struct local *local)
 	    machine_state_of(local) != COPY_HALTED || mirror_find(local->name, &ignored) >= 0 ||
 	    log_has_unreadable())
 		return;
-	keeper_forget(local->name);
-	local->has_keeper = 0;
+	local_forget(local);
 }
 
 /* The end of this node says nothing of a copy that the log shows detached, nor of a stop that has failed.
@@ -111,6 +120,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 	struct local *local = machine_local(package->name);
 	const int has_failed = packaged.world.states[p].copies[packaged.self].failures;
 
+	local->has_news = 0;
 	if (has_failed && !local->failed_at.ns)
 		local->failed_at = clock_now();
 	*fact = (struct turn_fact){
@@ -318,6 +328,19 @@ static int report_must_stay(const struct local *local, unsigned p)
 					 apply_misfit(packaged.world.packages[p]));
 }
 
+static void report_drop(struct local *local, unsigned p)
+{
+	/* S11: the log has taken an older report. This one may be of a start by hand. */
+	if (local->has_news)
+		return;
+	if (local->report.has_leftovers && spares_take_over())
+		packaged.rest_until = mono_add_ms(clock_now(), REST_MS);
+	else if (report_must_stay(local, p))
+		local->has_keeper = 0;
+	else
+		local_forget(local);
+}
+
 static void local_revive(struct local *local);
 
 void machine_act(unsigned p, enum turn_action action, const char *why)
@@ -351,13 +374,7 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		order.cycle = local->report.cycle;
 		machine_order(local, &order, &err);
 	} else if (action == TURN_FORGET) {
-		if (local->report.has_leftovers && spares_take_over()) {
-			packaged.rest_until = mono_add_ms(clock_now(), REST_MS);
-			return;
-		}
-		if (!report_must_stay(local, p))
-			keeper_forget(local->name);
-		local->has_keeper = 0;
+		report_drop(local, p);
 	} else if (order.wanted != COPY_HALTED) {
 		/* S5, S11: the log cannot guard what it does not name. A stop by hand holds up all starts (hand_io.c). */
 		if (action == TURN_STOP && order.wanted == COPY_DETACHED &&

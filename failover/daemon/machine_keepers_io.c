@@ -182,6 +182,7 @@ void machine_read(const char *name)
 	const int was_known = local->has_keeper;
 	const int was_here = was_known && !local->lacks_order && local->report.state != COPY_HALTED;
 	const mono_t unread_since = local->unread_since;
+	const struct keeper_report former = local->report;
 	struct keeper_report report;
 	struct keeper_order order;
 	int has_order;
@@ -194,6 +195,7 @@ void machine_read(const char *name)
 	local->changed_at = clock_now();
 	has_order = keeper_order_read(name, &order) == 0;
 	files_take(local, was_here, &report, has_order ? &order : NULL);
+	local->has_news |= !keeper_reports_are_same(&former, &report);
 	if (!has_order || report.is_unread) {
 		local->unread_since = unread_since.ns ? unread_since : clock_now();
 		local->read_at = mono_add_ms(clock_now(), RETRY_MS);

@@ -132,6 +132,7 @@ struct local {
 	mono_t restart_told_until; /* by the op packages-here */
 	char name[PACKAGE_NAME_BYTES];
 	int has_keeper;
+	int has_news; /* its files have changed since the last turn took its facts */
 	struct keeper_order order;
 	struct keeper_report report, told;
 	mono_t failed_at, revive_at, overdue_at;

@@ -45,7 +45,7 @@ static void every_flag_of_an_item_is_handed_on(void **state)
 		'\0';
 	memory_save(&former);
 	is_known = memory_load(&next, &err);
-	keeper_forget("db");
+	keeper_forget("db", &(struct keeper_report){ 0 });
 	rmdir(folder);
 	assert_int_equal(is_known, 1);
 	assert_memory_equal(&former.core.run, &next.core.run, sizeof next.core.run);

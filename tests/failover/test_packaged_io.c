@@ -4,6 +4,7 @@
  *
  * LINK: failover/daemon/turn_io.c failover/daemon/machine_io.c failover/daemon/machine_keepers_io.c failover/daemon/detach_io.c failover/daemon/disk_loss_io.c failover/daemon/base_loss_io.c keeperclient watch rpc pkg:libsodium
  */
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -408,6 +409,58 @@ static void a_write_that_another_has_overtaken_is_not_acted_on(void **state)
 		turn_settle();
 	}
 	assert_false(db->has_keeper);
+}
+
+static void halted_copy_put(void)
+{
+	copy_runs();
+	order_put(COPY_HALTED);
+	report_put(COPY_HALTED);
+	machine_read("db");
+	state_told();
+}
+
+/* S11: break-glass may start a copy while the write about the former one is under way. */
+static void only_the_report_that_the_log_has_taken_is_forgotten(void **state)
+{
+	static const struct keeper_report newer[] = {
+		{ .state = COPY_RUNNING }, { .state = COPY_HALTED, .has_leftovers = 1 }
+	};
+	struct keeper_report found;
+
+	(void)state;
+	for (unsigned i = 0; i < 4; i++) {
+		halted_copy_put();
+		keeper_record_put("db", "report", fields_pack(keeper_report_fields, &newer[i % 2]));
+		/* Whether or not packaged has heard of it. */
+		if (i / 2)
+			machine_read("db");
+		machine_act(0, TURN_FORGET, "");
+		assert_true(db->has_keeper);
+		assert_int_equal(keeper_read("db", &found, NULL), 0);
+	}
+	halted_copy_put();
+	machine_act(0, TURN_FORGET, "");
+	assert_false(db->has_keeper);
+	packaged.rest_until = (mono_t){ 0 };
+}
+
+/* It has the lock before it writes its first report. */
+static void the_files_of_a_start_that_has_begun_are_not_forgotten(void **state)
+{
+	const struct keeper_report halted = { 0 };
+	char path[PATH_MAX];
+	int alive;
+
+	(void)state;
+	halted_copy_put();
+	alive = open(keeper_path(path, "db", "alive"), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	assert_int_equal(fcntl(alive, F_OFD_SETLK, &(struct flock){ .l_type = F_WRLCK }), 0);
+	assert_false(keeper_forget("db", &halted));
+	close(alive);
+	assert_true(keeper_forget("db", &halted));
+	assert_true(keeper_lacks("db", "report"));
+	machine_read("db");
 }
 
 static int work_out(struct change *change)
@@ -819,7 +872,10 @@ static void a_lost_disk_counts_while_another_node_has_it(void **state)
 static void a_report_of_leftovers_stays_until_they_are_noted(void **state)
 {
 	(void)state;
-	db->has_keeper = db->report.has_leftovers = 1;
+	halted_copy_put();
+	keeper_record_put("db", "report", json_pack("{s:i}", "has_leftovers", 1));
+	machine_read("db");
+	state_told();
 	take_over_result = -1;
 	machine_act(0, TURN_FORGET, "");
 	assert_true(db->has_keeper);
@@ -896,8 +952,11 @@ static int begin(void **state)
 
 static int end(void **state)
 {
+	char path[PATH_MAX];
+
 	(void)state;
-	keeper_forget("db");
+	unlink(keeper_path(path, "db", "report"));
+	keeper_forget("db", &(struct keeper_report){ 0 });
 	return rmdir(folder);
 }
 
@@ -912,6 +971,8 @@ int main(void)
 		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
 		cmocka_unit_test(a_write_that_another_has_overtaken_is_not_acted_on),
+		cmocka_unit_test(only_the_report_that_the_log_has_taken_is_forgotten),
+		cmocka_unit_test(the_files_of_a_start_that_has_begun_are_not_forgotten),
 		cmocka_unit_test(a_request_takes_effect_once),
 		cmocka_unit_test(the_rest_of_a_write_may_be_committed_in_the_next_view),
 		cmocka_unit_test(the_receipt_of_one_part_ends_no_request),
