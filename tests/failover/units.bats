@@ -579,10 +579,12 @@ gains_stop() {
 @test "S11: one that cannot mark itself is marked though it runs before its turn" {
 	unit usher 'ExecStart=/bin/sleep 1018' '[Unit]' Wants=ushered.service After=ushered.service
 	inside mkdir /run/ushered
-	gains_stop ushered false WorkingDirectory=/run/ushered 'ExecStart=/bin/rmdir /run/ushered' '[Unit]' PartOf=usher.service
+	gains_stop ushered false WorkingDirectory=/run/ushered 'ExecStart=/bin/rmdir /run/ushered' ExecStopPost=/bin/true \
+		'[Unit]' PartOf=usher.service
 	start 'systemd_unit usher' 'service_name s' 'service_cmd "/bin/sleep 1009"' 'service_ready_cmd /bin/false' \
 		'service_start_timeout 900' 'systemd_unit ushered'
 	eventually pid_of '/bin/sleep 1009'
+	inside mkdir /run/ushered
 	halt '* halt'
 }
 
@@ -632,7 +634,7 @@ gains_stop() {
 	for job in start:early reload:rereads; do
 		inside systemctl "${job%:*}" --no-block "${job#*:}"
 		eventually pid_of '/bin/sleep 1064'
-		start "systemd_unit ${job#*:}"
+		start "systemd_unit ${job#*:}" 'unit_start_timeout 900'
 		await "halted * halt ended*"
 		is_gone '/bin/sleep 1064'
 		inside rm -r "/run/holdfast/packages/$P"
