@@ -193,6 +193,19 @@ load disks
 	run ! on a pgrep -x sleep
 }
 
+@test "S5: break-glass refuses if a rival has been started on its node during its question" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --set auto_run=no --set priority=1 -- sleep 901
+	on a holdfast package add test --set auto_run=no --set priority=2 --set dependency_name=x \
+		--set 'dependency_condition=db = down' --set dependency_location=all_nodes -- sleep 902
+	eventually test -e "$NODES/a/state/packages/test.conf"
+	on a cmhaltcl -f
+	{ asked 'this risk' && on a holdfast package break-glass -y test </dev/null >&2 && echo y; } |
+		typed_into a 'holdfast package break-glass db'
+	grep 'package test still runs on a, and excludes db' said
+	run ! on a pgrep -xf 'sleep 901'
+}
+
 @test "break-glass without clusterd cuts no node that has started during its question" {
 	cluster 2 --packages --bmc --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900

@@ -34,6 +34,15 @@ detach_hangs() {
 	story_is 'a starts'
 }
 
+@test "a package that is still starting is not detached" {
+	cluster 1 --packages --watchdog 60
+	on a holdfast package add db --set auto_run=no --set service_ready_cmd=/bin/false --set service_start_timeout=900 -- sleep 1000
+	run ! on a holdfast package start -t 1 db
+	eventually on a pgrep -xf 'sleep 1000'
+	run -1 on a holdfast package detach
+	[[ $output == *'package db: cannot be detached while it is starting'* ]]
+}
+
 @test "a node that has detached and not halted is not chosen" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	on a holdfast package add db -- sleep 1000
