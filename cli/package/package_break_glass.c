@@ -563,7 +563,7 @@ static int glass_break(struct admin *admin)
 	nodes_t silent, vouched;
 	int identity;
 
-	was_claimed = keepers_were_claimed();
+	was_claimed = keepers_claims() >= 0;
 	/* S12: on a copy, no proof would be asked for the original. */
 	if (by_hand_begin(admin, &applied) || cluster_file_check_machine(&admin->err) ||
 	    text_load(admin, name, text, &order) || nodes_look(admin, &silent) ||

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/crc32c.h"
@@ -24,19 +25,27 @@ const char *keepers_folder(void)
 	return getenv("HOLDFAST_PACKAGES_DIR") ?: "/run/holdfast/packages";
 }
 
+static const char *claim_path(char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/.claim", keepers_folder());
+	return path;
+}
+
 static int claim_open(int flags)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof path, "%s/.claim", keepers_folder());
-	return open(path, flags | O_RDONLY | O_CLOEXEC, 0600);
+	return open(claim_path(path), flags | O_CLOEXEC, 0600);
 }
 
 int keepers_claim(struct err *err)
 {
-	const int fd = folder_make(keepers_folder(), FOLDER_UNLISTED) ? -1 : claim_open(O_CREAT);
+	const int fd = folder_make(keepers_folder(), FOLDER_UNLISTED)
+			       ? -1
+			       : claim_open(O_RDWR | O_CREAT);
 
-	if (fd >= 0 && flock(fd, LOCK_EX) == 0)
+	/* The size of the file counts the claims. A hole needs no room. */
+	if (fd >= 0 && flock(fd, LOCK_EX) == 0 && ftruncate(fd, lseek(fd, 0, SEEK_END) + 1) == 0)
 		return fd;
 	err_set(err, RC_INTERNAL, "make room there", "%s: %s", keepers_folder(), strerror(errno));
 	if (fd >= 0)
@@ -44,18 +53,17 @@ int keepers_claim(struct err *err)
 	return err->rc;
 }
 
-int keepers_were_claimed(void)
+long keepers_claims(void)
 {
-	const int fd = claim_open(0);
+	char path[PATH_MAX];
+	struct stat st;
 
-	if (fd >= 0)
-		close(fd);
-	return fd >= 0;
+	return stat(claim_path(path), &st) ? -1 : (long)st.st_size;
 }
 
 static int is_claimed(void)
 {
-	const int fd = claim_open(0);
+	const int fd = claim_open(O_RDONLY);
 	int is_held;
 
 	if (fd < 0)

@@ -34,8 +34,8 @@ json_t *keepers_records(struct err *err);
 /* Is there no trace of that package in this boot? */
 int keepers_lack(const char *name);
 
-/* Was there a claim in this boot? */
-int keepers_were_claimed(void);
+/* A number that each claim changes; -1 if there was none in this boot. */
+long keepers_claims(void);
 
 /* The answer to `packages-by-hand`; NULL with *err. */
 json_t *keepers_by_hand(struct err *err);

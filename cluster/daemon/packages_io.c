@@ -149,8 +149,8 @@ static int begin(struct clusterd *daemon, struct err *err)
 /* As a rule there can be none, and then the disk is not touched. */
 static int records_add(json_t *answer, struct err *err)
 {
-	json_t *records = json_object_size(earlier) || keepers_were_claimed() ? keepers_records(err)
-									      : json_object();
+	json_t *records = json_object_size(earlier) || keepers_claims() >= 0 ? keepers_records(err)
+									     : json_object();
 	json_t *unseen, *sum;
 	const char *name;
 	void *next;

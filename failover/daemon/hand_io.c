@@ -3,10 +3,11 @@
  * hand_io.c - finds packages that were started by hand on other nodes. Caller: turn_io.c.
  *
  * The log knows nothing of them, and their node need not be a member. A start by hand needs all other nodes halted or
- * off. So a node asks all nodes, itself too, in each membership before its first start (S5):
+ * off. So a node asks all nodes, itself too, in each membership before its first start (S5). The node of that
+ * start needs only to lack quorum, and may stay a member. So a node asks again after each claim on its own machine.
  *
  *  1. A start by hand makes its claim before it looks at the others for the last time, and keeps it until the package is there.
- *  2. If that look comes after this node became a member, the start is refused.
+ *  2. If that look comes after this node became a member, the start is refused, or its claim has made this node ask again.
  *  3. Otherwise the answer shows the claim or the package. A node with a claim is asked again. A claim ends with its process.
  *  4. A member with packaged tells the log by itself, and is asked again until it has. For other nodes this one does that.
  *  5. A copy from a file that the log lacks, or with other guarded disks, may use what any package uses. Its node is asked again until that copy is gone,
@@ -65,6 +66,7 @@ struct peer {
 static struct {
 	struct rpc_link link;
 	json_int_t since;
+	long claims; /* of this machine, before the questions */
 	mono_t until;
 	unsigned ran_on[PACKAGES_MAX]; /* step 7; node n is bit n - 1 */
 	int is_logged;		       /* all of this node */
@@ -202,6 +204,7 @@ static void survey_begin(void)
 	survey.link.loop = &packaged.loop;
 	survey.link.daemon = packaged.clusterd.daemon;
 	survey.since = packaged.since;
+	survey.claims = keepers_claims();
 	survey.until = mono_add_ms(clock_now(), ANSWER_MS);
 	memset(survey.ran_on, 0, sizeof survey.ran_on);
 	FOR_EACH_NAMED_NODE (n) {
@@ -525,9 +528,14 @@ static void detached_enter(struct plan_world *world, unsigned n)
 	}
 }
 
+int hands_are_current(void)
+{
+	return survey.since == packaged.since && survey.claims == keepers_claims();
+}
+
 int hands_are_logged(void)
 {
-	return survey.is_logged && survey.since == packaged.since;
+	return survey.is_logged && hands_are_current();
 }
 
 int hands_enter(struct plan_world *world)
@@ -536,7 +544,7 @@ int hands_enter(struct plan_world *world)
 	const int was_logged = hands_are_logged();
 	int is_whole = 1;
 
-	if (survey.since != packaged.since)
+	if (!hands_are_current())
 		survey_begin();
 	for (unsigned p = 0; p < PACKAGES_MAX; p++)
 		survey.ran_on[p] = world->packages[p] ? survey.ran_on[p] : 0;

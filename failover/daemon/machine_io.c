@@ -366,6 +366,9 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 	/* The log may have taken a new cluster file just before this turn's write. */
 	if (action == TURN_START && packaged.has_old_config)
 		return;
+	/* S5: the write may have outlasted a time without quorum, and a start by hand in it. */
+	if ((action == TURN_START || action == TURN_PROMOTE) && !hands_are_current())
+		return;
 	if (action == TURN_START) {
 		start(local, p, why);
 	} else if (action == TURN_GIVE_UP) {

@@ -254,6 +254,9 @@ const char *hands_doubt(unsigned node);
 /* Does another boot of that node answer than the one which the log doubts, and show nothing? */
 int hands_doubt_has_rebooted(unsigned node);
 
+/* Were the nodes asked in this membership, and since the last claim of a start by hand on this machine? */
+int hands_are_current(void);
+
 /* Does the log account for all that was started by hand on this node? */
 int hands_are_logged(void);
 

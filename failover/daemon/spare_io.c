@@ -260,7 +260,7 @@ void spares_leftovers_run(struct rpc_call *call)
 				    doubted_nodes() | (int)keeper_doubted(), "nodes", nodes,
 				    "detached", detached, "traced",
 				    cluster_conf_is_name(name) && !keeper_lacks(name, "text") &&
-					    !keepers_were_claimed(),
+					    keepers_claims() < 0,
 				    "checksum",
 				    p < 0 ? copy_text_sum_here(name) : mirror_sum((unsigned)p),
 				    "marked", marked));

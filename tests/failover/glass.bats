@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# glass.bats - break-glass on a machine whose last release lockd has not seen.
+# glass.bats - break-glass on a node that has only lost its quorum. lockd may not have seen its last release.
 
 bats_require_minimum_version 1.5.0
 load disks
@@ -77,4 +77,26 @@ a_stays_out() { [[ $(on a lockd --by-hand take db 2>&1) == *'was ejected'* ]]; }
 	stops_unseen
 	b_takes_by_hand
 	a_stays_out
+}
+
+# a has an old file of db, with the address that web has now.
+@test "S5: a copy from an old file holds up all starts, though its node has stayed a member" {
+	local ip=(--set ip_subnet=10.13.1.0 --set ip_address=10.13.1.100) spares=/var/lib/holdfast/packages
+	cluster 2 --packages --lock tgtd --watchdog 5 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node a --set auto_run=no "${ip[@]}" -- sleep 901
+	eventually test -s "$NODES/a/state/packages/db.conf"
+	on a mount -t tmpfs -o size=16k,mode=700 none $spares
+	on a cp "$NODES/a/state/packages/db.conf" $spares
+	run ! on a cp /dev/zero $spares/filler
+	on a holdfast package show --file db | grep -v '^ip_' | install -m 600 /dev/stdin new.conf
+	on a holdfast package add --replace "$PWD/new.conf"
+	on a holdfast package add web --node a "${ip[@]}" -- sleep 902
+	nodes away lock
+	nodes power off b
+	logged a 'package web has stopped'
+	await a 'all(.nodes[1].channels[]; .state == "down")'
+	on a holdfast package break-glass -y db <<<b
+	nodes back lock
+	logged a 'nothing starts on a: package db runs by hand on a, from a file'
+	run ! on a pgrep -xf 'sleep 902'
 }

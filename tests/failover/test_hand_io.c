@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "base/crc32c.h"
+#include "cluster/client/keepers_io.h"
 #include "failover/daemon/packaged.h"
 
 enum { A = 1, B };
@@ -39,6 +40,13 @@ int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done
 	asked[n].done = done;
 	asked[n].context = context;
 	return 0;
+}
+
+static long claims;
+
+long keepers_claims(void)
+{
+	return claims;
 }
 
 /* Pauses are over at once, but nobody is given up. */
@@ -182,6 +190,18 @@ static void a_claim_ends_with_a_later_answer_of_its_boot(void **state)
 	assert_string_equal(packaged.doubts[B], "");
 }
 
+static void s5_a_claim_on_this_machine_brings_new_questions(void **state)
+{
+	(void)state;
+	b_shows_nothing("first");
+	assert_true(turn_take());
+	claims++;
+	assert_false(hands_are_logged());
+	assert_false(turn_take());
+	b_shows_nothing("first");
+	assert_true(turn_take());
+}
+
 static void s12_a_clone_ends_no_doubt_that_the_log_still_lacks(void **state)
 {
 	(void)state;
@@ -279,6 +299,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(a_claim_ends_with_a_later_answer_of_its_boot,
+				       membership_begin),
+		cmocka_unit_test_setup(s5_a_claim_on_this_machine_brings_new_questions,
 				       membership_begin),
 		cmocka_unit_test_setup(s12_a_clone_ends_no_doubt_that_the_log_still_lacks,
 				       membership_begin),

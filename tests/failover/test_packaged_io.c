@@ -140,6 +140,13 @@ int hands_enter(struct plan_world *world)
 	return 1;
 }
 
+static int has_new_claim;
+
+int hands_are_current(void)
+{
+	return !has_new_claim;
+}
+
 int hands_boots_out(struct bytes_out *out, const struct plan_world *world)
 {
 	(void)out, (void)world;
@@ -750,6 +757,15 @@ static void nothing_starts_with_an_old_cluster_file(void **state)
 	assert_int_equal(ways_up(), START | PROMOTE | ATTACH | GIVE_BACK);
 }
 
+static void nothing_starts_by_a_turn_from_before_a_claim(void **state)
+{
+	(void)state;
+	lease_renew(3600000);
+	has_new_claim = 1;
+	assert_int_equal(ways_up() & (START | PROMOTE), 0);
+	has_new_claim = 0;
+}
+
 static void a_withdrawn_detach_counts_until_the_keeper_has_read_that(void **state)
 {
 	char path[PATH_MAX];
@@ -986,6 +1002,7 @@ int main(void)
 		cmocka_unit_test(a_newer_lease_in_the_memory_of_clusterd_ends_too),
 		cmocka_unit_test(a_late_stop_has_only_the_time_that_the_lease_leaves),
 		cmocka_unit_test(nothing_starts_with_an_old_cluster_file),
+		cmocka_unit_test(nothing_starts_by_a_turn_from_before_a_claim),
 		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
 		cmocka_unit_test(no_copy_is_adopted_beside_cmmodnet),
 		cmocka_unit_test(no_order_overwrites_a_stop_by_hand),
