@@ -496,10 +496,11 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 		turn->reasons[step->package] = step->reason;
 	}
 	cycles_claim(world, turn);
-	/* A wish that cannot come true now must not surprise anybody later. */
+	/* A wish that cannot come true now must not surprise anybody later. Its node may take no turn until then. */
 	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
-		if (!(plan->targets[p] >> (turn->self - 1) & 1))
-			world->states[p].copies[turn->self].is_asked = 0;
+		for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+			if (!(plan->targets[p] >> (n - 1) & 1))
+				world->states[p].copies[n].is_asked = 0;
 		/* Each partner gets a wish of its own. So a move lasts until the last of them has started. */
 		if (plan->dragged_to[p])
 			world->states[p].copies[plan->dragged_to[p]].is_asked = 1;

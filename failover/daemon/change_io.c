@@ -301,7 +301,15 @@ static int move(struct change *change)
 static int maintenance_begin(struct change *change)
 {
 	struct package_state *state = &change->world.states[change->p];
+	const unsigned dragged_to = look_plan(&change->world)->dragged_to[change->p];
 
+	/* S5: a wish holds in maintenance too. It would start a copy beside the one that the admin works on. */
+	FOR_EACH_NODE_OF (n, ALL_NODES)
+		if ((state->copies[n].is_asked || n == dragged_to) && !state->copies[n].state)
+			return err_set(&change->err, RC_STATE,
+				       "wait for that, or run holdfast package stop",
+				       "package %s: is still to start on %s", name_of(change),
+				       node_name(n));
 	FOR_EACH_NODE_OF (n, nodes_in(state, COPY_STARTING, COPY_BLOCKED))
 		if (change->world.nodes[n].state == NODE_ABSENT)
 			return err_set(&change->err, RC_STATE, "start packaged there",

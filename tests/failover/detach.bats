@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# detach.bats - a detach, an attach or a give-back that is disturbed on its way.
+# detach.bats - a detach, an attach, a give-back or a move that is disturbed on its way.
 
 # shellcheck disable=SC2154,SC2016 # run sets $output; commands are for another shell
 
@@ -32,6 +32,22 @@ detach_hangs() {
 	runs_on a
 	holds_lock a
 	story_is 'a starts'
+}
+
+@test "S5: no maintenance begins while a move waits, and a move that has failed does not come later" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	on a holdfast package add db --node a --node b -- sleep 900
+	on b pkill -STOP -x packaged
+	run ! on a holdfast package move -t 2 db b
+	run -1 on a holdfast package maintain db
+	[[ $output == *'package db: is still to start on b'* ]]
+	nodes kill b packaged
+	eventually db_says a '.on == ["a"] and .settled'
+	eventually on a holdfast package maintain db
+	nodes start b packaged
+	eventually on b holdfast package add web --node b -- sleep 901
+	[[ $(on a holdfast package plan) != *db* ]]
+	run ! on b pgrep -xf 'sleep 900'
 }
 
 @test "a package that is still starting is not detached" {

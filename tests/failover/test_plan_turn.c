@@ -439,6 +439,16 @@ static void a_request_outlasts_a_lost_start(void **state)
 	assert_false(copy->is_asked);
 }
 
+static void a_wish_for_a_node_that_takes_no_turn_does_not_wait_for_it(void **state)
+{
+	(void)state;
+	flags->copies[B].is_asked = 1;
+	world.nodes[B].state = NODE_ABSENT;
+	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+	world.nodes[B].state = NODE_UP;
+	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+}
+
 static void a_rebooted_machine_does_not_vouch(void **state)
 {
 	(void)state;
@@ -782,6 +792,8 @@ int main(void)
 		cmocka_unit_test_setup(nor_does_one_that_fails_fast, begin),
 		cmocka_unit_test_setup(a_lost_network_resets_only_if_another_node_has_it, begin),
 		cmocka_unit_test_setup(a_request_outlasts_a_lost_start, begin),
+		cmocka_unit_test_setup(a_wish_for_a_node_that_takes_no_turn_does_not_wait_for_it,
+				       begin),
 		cmocka_unit_test_setup(a_rebooted_machine_does_not_vouch, begin),
 		cmocka_unit_test_setup(a_detached_copy_is_attached_unless_declared_ended, begin),
 		cmocka_unit_test_setup(a_promoted_copy_is_detached_and_no_other_is_promoted, begin),
