@@ -627,11 +627,11 @@ gains_stop() {
 }
 
 @test "S11: a unit that is found in its start or reload, with no watch yet, is stopped and leaves something" {
-	unit early Type=oneshot RemainAfterExit=yes 'ExecStart=/bin/sleep 1064' ExecStop=/bin/true
+	unit unready Type=oneshot RemainAfterExit=yes 'ExecStart=/bin/sleep 1064' ExecStop=/bin/true
 	unit rereads Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true 'ExecReload=/bin/sleep 1064'
 	inside systemctl daemon-reload
 	inside systemctl start rereads
-	for job in start:early reload:rereads; do
+	for job in start:unready reload:rereads; do
 		inside systemctl "${job%:*}" --no-block "${job#*:}"
 		eventually pid_of '/bin/sleep 1064'
 		start "systemd_unit ${job#*:}" 'unit_start_timeout 900'
