@@ -79,8 +79,12 @@ static enum keep_outcome package_clear(const struct keeper *keeper, const struct
 	return added_remove(keeper->package->name, err) ? OUTCOME_FAILED : OUTCOME_DONE;
 }
 
-static int has_disks(const struct keeper *keeper)
+/* It may use those of a base too, and a keeper knows nothing of what its bases have. */
+static int may_use_disks(const struct keeper *keeper)
 {
+	for (unsigned d = 0; d < keeper->package->dependencies_count; d++)
+		if (package_runs_with(keeper->package, keeper->package->dependencies[d].package))
+			return 1;
 	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
 		const struct resource *resource = &keeper->package->resources[i];
 		const struct resource_use use = resource_use(resource);
@@ -88,7 +92,7 @@ static int has_disks(const struct keeper *keeper)
 		if (resource->kind == RESOURCE_FILE_SYSTEM || use.source || use.group)
 			return 1;
 	}
-	return 0;
+	return storage_guards(keeper) != 0;
 }
 
 static int is_first_start(const struct keeper_core *core, unsigned item)
@@ -350,7 +354,7 @@ static int call_prepare(const struct keeper *keeper, const struct keeper_core *c
 	if (is_program(resource) && it->call == CALL_START)
 		environment_set("HOLDFAST_LOCK_GRACE_MS", "%u", keep_drain_ms(core, item));
 	/* S11: writes by io_uring could outlast the group. */
-	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
+	if (is_program(resource) && may_use_disks(keeper))
 		confine_late_writes();
 	return 0;
 }

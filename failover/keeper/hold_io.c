@@ -144,6 +144,14 @@ static int devices_have_loop(void)
 	return 0;
 }
 
+/* S5: the start of the first resource empties the cache. A package without any has its disks for its dependants. */
+static int caches_stay(void)
+{
+	return !hold.keeper->package->resources_count &&
+	       (hold.mark == MARK_NONE || hold.mark == MARK_TAKING) &&
+	       storage_evict(hold.keeper, &hold.why);
+}
+
 static void tool_begin(const char *deed);
 
 /* S5: a dirty page that stays here could land on what the next holder writes. The daemon sees to that in its own release.
@@ -236,7 +244,9 @@ static void granted(const json_t *line)
 	}
 	hold.disk_trouble.rc = 0;
 	hold.is_unreserved = member_is_true(line, "unreserved");
-	if (hold.wish != WISH_DETACH) {
+	if (caches_stay()) {
+		end_as(HOLD_LOST);
+	} else if (hold.wish != WISH_DETACH) {
 		mark_set(MARK_HELD);
 		hold.state = HOLD_HELD;
 	} else if (mark_ahead(MARK_DETACHED)) {
@@ -360,14 +370,14 @@ static void tool_ended(int is_done)
 		} else {
 			end_as(HOLD_LOST);
 		}
-	} else if (hold.wish == WISH_HOLD && is_done && hold.keeper->order.is_by_hand) {
+	} else if (hold.wish == WISH_HOLD && (!is_done || caches_stay())) {
+		end_as(HOLD_LOST);
+	} else if (hold.wish == WISH_HOLD && hold.keeper->order.is_by_hand) {
 		mark_set(MARK_BY_HAND);
 		hold.state = HOLD_HELD;
-	} else if (hold.wish == WISH_HOLD && is_done) {
+	} else if (hold.wish == WISH_HOLD) {
 		/* S5: no exclusion ejects a key that was set by hand. So the package is unleased until the grant. */
 		mark_set(MARK_HANDED);
-	} else if (hold.wish == WISH_HOLD) {
-		end_as(HOLD_LOST);
 	}
 	try_in(0);
 }

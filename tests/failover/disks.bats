@@ -461,26 +461,39 @@ guards_change_behind_a() {
 	[ "$(dd if="$NODES/db.shared" bs=1 skip=512 count=1 status=none)" = a ]
 }
 
-@test "a dependant on the bare disk finds no stale cache, and ends before the release" {
+# maps NODE: a reader there keeps the first page of the disk
+maps() {
+	on "$1" setsid -f python3 -c 'import mmap, os, time
+kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print(kept[0], flush=True); time.sleep(600)' &>"mapped.$1"
+	eventually grep -x 0 "mapped.$1"
+}
+
+@test "a dependant on the bare disk finds no stale cache and no io_uring, and ends before the release" {
 	cat >bare.py <<-EOF
-		import os, signal, socket, time
+		import ctypes, os, signal, socket, time
+		ctypes.CDLL(None, use_errno=True).syscall(425, 1, None)
+		print(ctypes.get_errno(), file=open("$PWD/io_uring", "w"), flush=True)
 		disk, name = os.open("/dev/shared/db", os.O_RDWR), socket.gethostname()
 		signal.signal(signal.SIGTERM, lambda *_: (time.sleep(1), os.pwrite(disk, name.encode(), 512), os._exit(0)))
 		print(name, "finds", os.pread(disk, 1, 512).decode().strip("\0") or "nothing", file=open("$PWD/story", "a"), flush=True)
 		time.sleep(600)
 	EOF
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	on b dd if=/dev/shared/db of=/dev/null count=8
+	maps b
 	printf '%s\n' 'package_name db' 'node_name a' 'node_name b' 'successor_halt_timeout 0.1' >db.conf
 	printf '%s\n' 'package_name app' 'node_name a' 'node_name b' 'dependency_name db' 'dependency_condition db = up' \
 		'dependency_location same_node' 'service_name bare' "service_cmd \"exec /usr/bin/python3 -S $PWD/bare.py\"" >app.conf
 	must a package-apply "\"texts\":[$(jq -Rs . db.conf),$(jq -Rs . app.conf)]"
 	eventually story_is 'a finds nothing'
+	[ "$(<io_uring)" = 38 ] # S11: ENOSYS
 	on a holdfast package move db b
 	eventually story_is 'a finds nothing,b finds a'
+	maps a
 	on a cmhaltcl -f
 	run -1 on a holdfast package break-glass -y app
 	[[ $output == *'app needs db here, which has guarded disks'* ]]
+	for name in db app; do on a holdfast package break-glass -y $name </dev/null; done
+	eventually story_is 'a finds nothing,b finds a,a finds b'
 }
 
 @test "a node that stands still is ejected with one drain, and its writes fail" {

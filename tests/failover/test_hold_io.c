@@ -68,6 +68,12 @@ unsigned storage_guards(const struct keeper *keeper)
 	return 1;
 }
 
+int storage_evict(const struct keeper *keeper, struct err *err)
+{
+	(void)keeper, (void)err;
+	return 0;
+}
+
 unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX])
 {
 	(void)keeper;
