@@ -114,6 +114,14 @@ static int begins_package(const struct keeper_core *core, unsigned item)
 	       !core->items[item].has_started;
 }
 
+/* S5: after cmrunserv or cmhaltserv any service may be the first. */
+static int may_open_disks(const struct keeper_core *core, unsigned item)
+{
+	return begins_package(core, item) ||
+	       (core->items[item].call == CALL_START &&
+		core->package->resources[item - 1].kind == RESOURCE_SERVICE);
+}
+
 static int group_choose(const struct keeper *keeper, const struct resource *resource,
 			enum keep_call call, struct err *err)
 {
@@ -347,7 +355,7 @@ static int call_prepare(const struct keeper *keeper, const struct keeper_core *c
 	     optional(driver_of(resource)->start_begin, keeper, resource, err)) ||
 	    group_choose(keeper, resource, it->call, err) ||
 	    (begins_package(core, item) && strays_end(keeper, err)) ||
-	    (begins_package(core, item) && storage_evict(keeper, err)) ||
+	    (may_open_disks(core, item) && storage_evict(keeper, err)) ||
 	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
 	    (is_program(resource) && program_environment(keeper, err)))
 		return err->rc ?: RC_INTERNAL;

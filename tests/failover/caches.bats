@@ -53,7 +53,7 @@ share() {
 	cmp -n 8 data.disk <(echo repaired)
 }
 
-@test "a reader on the standby has mapped a guarded disk: the service sees what the other node has written" {
+mapped_on_b() {
 	cat >bare.py <<-EOF
 		import os, socket, time
 		disk, name = os.open("/dev/shared/db", os.O_RDWR | os.O_SYNC), socket.gethostname()
@@ -66,6 +66,25 @@ share() {
 	on b setsid -f python3 -c 'import mmap, os, time
 kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print(kept[0], flush=True); time.sleep(600)' &>mapped
 	eventually grep -x 0 mapped
+}
+
+@test "S5: cmhaltserv of the first service, while the package waits for its lock, leaves no old page" {
+	mapped_on_b
+	on a setsid -f holdfast lock run db -- sh -c "printf a | dd of=/dev/shared/db bs=1 seek=512 conv=fsync
+		touch $PWD/held; until [ -e $PWD/go ]; do sleep 0.1; done" &>run.log
+	eventually test -e held
+	printf '%s\n' 'package_name db' 'node_name b' "script_log_file $PWD/db.log" 'service_name s' 'service_cmd /bin/sleep 900' \
+		'service_name t' "service_cmd /usr/bin/python3 -S $PWD/bare.py" >db.conf
+	must a package-apply "\"texts\":[$(jq -Rs . db.conf)]"
+	noted 'is held by a'
+	on b cmhaltserv s
+	touch go
+	eventually grep -q ^b story
+	story_is 'b finds a'
+}
+
+@test "a reader on the standby has mapped a guarded disk: the service sees what the other node has written" {
+	mapped_on_b
 	on a holdfast package add db --node a --node b -- /usr/bin/python3 -S "$PWD/bare.py"
 	eventually story_is 'a finds nothing'
 	on a holdfast package move db b
