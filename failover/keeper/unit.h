@@ -103,6 +103,10 @@ void parts_forget(const struct keeper *keeper, const struct resource *unit);
 /* It only asks. RC_CONFIG: the unit is refused. */
 int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err);
 
+/* S11: RC_CONFIG if only its own filter could keep it from io_uring, and it has none. Call it when the lock is held.
+ * The keeper adds no filter: systemd would then take setuid from a unit with User=. */
+int unit_rings_check(const struct keeper *keeper, const struct resource *unit, struct err *err);
+
 /* RC_CONFIG: the boot pulls it in. Without systemd it passes. */
 int unit_boot_check(const char *name, struct err *err);
 

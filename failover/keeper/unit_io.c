@@ -587,7 +587,8 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 			continue;
 		if (keeper_lacks(keeper->package->name, STRAY_UNIT))
 			undo_forget(it->name);
-		if (unit_validate(keeper, it, &why) || undo_watch(keeper, it->name, 0, &why))
+		if (unit_validate(keeper, it, &why) || unit_rings_check(keeper, it, &why) ||
+		    undo_watch(keeper, it->name, 0, &why))
 			return err_set(err, why.rc, why.next, "unit %.100s: %s", it->name,
 				       why.text);
 	}

@@ -7,6 +7,7 @@
 
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/storage.h"
 #include "failover/keeper/unit.h"
 #include "failover/package_names_wire.h"
 
@@ -299,4 +300,36 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 	rc = starters_check(shown, seen, err) ?: umbrella_check(keeper, unit, err) ?: parts_check(keeper, unit, seen, err);
 	json_decref(seen);
 	return rc ?: order_check(keeper, unit, err);
+}
+
+static int uses_disks_bare(const struct keeper *keeper)
+{
+	for (const struct resource *it = keeper->package->resources; it < resources_end(keeper);
+	     it++)
+		if (it->kind == RESOURCE_FILE_SYSTEM || resource_use(it).source ||
+		    resource_use(it).group)
+			return 0;
+	return storage_guards(keeper) != 0;
+}
+
+int unit_rings_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	const char *call;
+
+	if (!hold_is_unreserved() || !uses_disks_bare(keeper))
+		return 0;
+	if (unit_properties_show(unit->name, "--property=Id,SystemCallFilter", shown, err))
+		return err->rc;
+	if (!strstr(shown, ".service\n"))
+		return 0;
+	/* The list names what is denied if it begins with "~", else what is allowed. A call with ":" gets that error. */
+	call = strstr(shown, "io_uring_setup");
+	if (strstr(shown, "\nSystemCallFilter=~") ? call != NULL
+	    : call				  ? call[strlen("io_uring_setup")] == ':'
+						  : !strstr(shown, "\nSystemCallFilter=\n"))
+		return 0;
+	return err_set(err, RC_CONFIG, "give it SystemCallFilter=~io_uring_setup:ENOSYS",
+		       "a guarded disk cannot reserve, so a write by io_uring could land after the "
+		       "release");
 }

@@ -244,3 +244,22 @@ gap_open() {
 	are_inactive() { [ "$(on b systemctl is-active clusterd lockd | xargs)" = 'inactive inactive' ]; }
 	eventually are_inactive
 }
+
+@test "S11: a unit on a bare disk that cannot reserve starts only without io_uring" {
+	local filter
+	truncate -s 1M plain
+	sed "/^CLUSTER_NAME/a GUARDED_DISK ring $PWD/plain" "$NODES/a/state/cluster.conf" | install -m 600 /dev/stdin ring.conf
+	on a cmapplyconf -f -C "$PWD/ring.conf"
+	printf '%s\n' '[Service]' 'ExecStart=/bin/sleep 902' | tee "$NODES"/{a,b}/units/ring.service
+	on a holdfast package add ring --node a --set auto_run=no --unit ring
+	for filter in '!' '!@system-service' '!~@swap' '~io_uring_setup:ENOSYS' $'@system-service\nSystemCallFilter=~io_uring_setup:ENOSYS'; do
+		printf '%s\n' '[Service]' 'ExecStart=/bin/sleep 902' "SystemCallFilter=${filter#!}" >"$NODES/a/units/ring.service"
+		on a systemctl daemon-reload
+		run on a holdfast package start -n a ring
+		echo "$filter: $output"
+		if [[ $filter == !* ]]; then [[ $status != 0 && $output == *'a write by io_uring could land'* ]]; else [ "$status" = 0 ]; fi
+		on a holdfast package stop ring
+		on a cmmodpkg -e -n a ring
+	done
+	on a holdfast package remove -y ring
+}
