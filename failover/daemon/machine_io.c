@@ -259,6 +259,16 @@ static int is_maintained_here(unsigned p)
 	       packaged.world.states[p].copies[packaged.self].is_untold;
 }
 
+static int is_base(unsigned base)
+{
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		if (p != base && packaged.world.packages[p]->dependencies_count &&
+		    package_runs_with(packaged.world.packages[p],
+				      packaged.world.packages[base]->name))
+			return 1;
+	return 0;
+}
+
 static void start(struct local *local, unsigned p, const char *why)
 {
 	const struct keeper_order order = {
@@ -266,7 +276,8 @@ static void start(struct local *local, unsigned p, const char *why)
 		.proven = plan_proven(&packaged.world, p),
 		.epoch = (uint64_t)packaged.epoch,
 		.stop_by = MONO_NEVER,
-		.is_maintained = packaged.world.states[p].is_maintained
+		.is_maintained = packaged.world.states[p].is_maintained,
+		.is_base = is_base(p),
 	};
 	char *text = copy_text_make(local->name, packaged.texts[p], packaged.world.conf);
 	struct err err;
@@ -502,16 +513,6 @@ static void local_revive(struct local *local)
 			daemon_log(DAEMON_FAULT, "package %s: has no keeper: %s", local->name,
 				   err.text);
 	}
-}
-
-static int is_base(unsigned base)
-{
-	FOR_EACH_PACKAGE (p, &packaged.world)
-		if (p != base && packaged.world.packages[p]->dependencies_count &&
-		    package_runs_with(packaged.world.packages[p],
-				      packaged.world.packages[base]->name))
-			return 1;
-	return 0;
 }
 
 static int is_needed(const char *base)

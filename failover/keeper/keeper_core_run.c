@@ -164,10 +164,12 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 
 /* ---- starting ---- */
 
-/* S11: a lost node may have released the lock with leftovers, of which it could not tell the log. Only a reservation keeps
- * those from the disks. */
+/* S11: a lost node may have released the lock with leftovers, of which it could not tell the log, or ahead of a dependant.
+ * Only a reservation keeps those from the disks. */
 static unsigned leftovers_need(const struct keeper_core *core)
 {
+	if (core->run.is_unreserved && core->order.is_base)
+		return PROVEN_PROCESSES;
 	for (unsigned i = 1; core->run.is_unreserved && i <= core->count; i++)
 		if (!kind_is_device(keep_kind(core, i)) && keep_kind(core, i) != RESOURCE_SERVICE)
 			return PROVEN_PROCESSES;
@@ -241,7 +243,8 @@ static int follows_service_ahead(const struct keeper_core *core, unsigned item)
 /* One after the other, but all addresses at once. Returns whether all are up. */
 static int start_on(struct keeper_core *core)
 {
-	int is_whole = 1, is_behind = 0;
+	/* Its dependants start as soon as it runs. */
+	int is_whole = core->count || !leftovers_need(core) || is_proven(core, 0), is_behind = 0;
 
 	for (unsigned i = 1; i <= core->count; i++) {
 		struct keep_item *it = &core->items[i];

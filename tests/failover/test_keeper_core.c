@@ -15,6 +15,19 @@ static void a_wish_waits_for_proof(void **state)
 	THEN(tell(COPY_RUNNING, PROVEN_ALL), "start1");
 }
 
+/* S11: at the end of a lease all stop at once, so its dependant may still write after the release. */
+static void a_base_on_a_disk_that_cannot_reserve_waits_for_the_lost_node(void **state)
+{
+	(void)state;
+	for (int is_empty = 0; is_empty < 2; is_empty++) {
+		begin(is_empty ? "" : SERVICE, 1, 0);
+		order.is_base = core.run.is_unreserved = 1;
+		tell(COPY_RUNNING, 0);
+		THEN(LOCK(LOCK_HELD), "");
+		THEN(tell(COPY_RUNNING, PROVEN_ALL), is_empty ? "[running]" : "start1");
+	}
+}
+
 static void a_database_starts_ahead_of_its_address(void **state)
 {
 	(void)state;
@@ -1004,6 +1017,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_wish_waits_for_proof),
+		cmocka_unit_test(a_base_on_a_disk_that_cannot_reserve_waits_for_the_lost_node),
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
 		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
 		cmocka_unit_test(only_the_first_service_goes_ahead),
