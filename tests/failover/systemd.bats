@@ -234,17 +234,6 @@ gap_open() {
 	whole a b
 }
 
-@test "cmdeleteconf leaves no daemon that uses the disks" {
-	on a cmhaltnode b
-	run -0 on a cmhaltnode -f
-	[[ $output == *'db will run nowhere'*'no member is left'* ]]
-	on a cmdeleteconf -f
-	run ! on a holdfast lock status
-	[[ $output == *lockd.sock* ]]
-	are_inactive() { [ "$(on b systemctl is-active clusterd lockd | xargs)" = 'inactive inactive' ]; }
-	eventually are_inactive
-}
-
 @test "S11: a unit on a bare disk that cannot reserve starts only without io_uring" {
 	local filter
 	truncate -s 1M plain
@@ -262,4 +251,15 @@ gap_open() {
 		on a cmmodpkg -e -n a ring
 	done
 	on a holdfast package remove -y ring
+}
+
+@test "cmdeleteconf leaves no daemon that uses the disks" {
+	on a cmhaltnode b
+	run -0 on a cmhaltnode -f
+	[[ $output == *'db will run nowhere'*'no member is left'* ]]
+	on a cmdeleteconf -f
+	run ! on a holdfast lock status
+	[[ $output == *lockd.sock* ]]
+	are_inactive() { [ "$(on b systemctl is-active clusterd lockd | xargs)" = 'inactive inactive' ]; }
+	eventually are_inactive
 }

@@ -422,9 +422,11 @@ static void halted_copy_put(void)
 {
 	copy_runs();
 	order_put(COPY_HALTED);
-	report_put(COPY_HALTED);
-	machine_read("db");
-	state_told();
+	/* An earlier test may have started a real keeper, which soon ends. */
+	do {
+		report_put(COPY_HALTED);
+		machine_read("db");
+	} while (state_told() != COPY_HALTED);
 }
 
 /* S11: break-glass may start a copy while the write about the former one is under way. */
