@@ -107,18 +107,36 @@ kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print
 	is_refused
 }
 
-@test "S11: a mount that is made while the package waits for its lock bars the start" {
+# bars_during_the_wait WORDS COMMAND...
+bars_during_the_wait() {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	on a setsid -f holdfast lock run db -- sh -c "cd $PWD; touch held; until [ -e go ]; do sleep 0.1; done" &>run.log
 	eventually test -e held
 	printf '%s\n' 'package_name db' 'node_name b' "script_log_file $PWD/db.log" 'service_name s' 'service_cmd "/bin/sleep 600"' >db.conf
 	must a package-apply "\"texts\":[$(jq -Rs . db.conf)]"
 	noted 'is held by a'
-	on b mount -o ro,noload /dev/shared/db /mnt
+	"${@:2}"
 	touch go
-	noted 'is in use on this node'
+	noted "$1"
 	run ! grep 'is running' db.log
 }
+
+@test "S11: a mount that is made while the package waits for its lock bars the start" {
+	bars_during_the_wait 'is in use on this node' on b mount -o ro,noload /dev/shared/db /mnt
+}
+
+# It ends with the test.
+loop_on_b() {
+	local disk loop held
+	disk=/dev/loop$(on b stat -Lc %Lr /dev/shared/db)
+	on b sh -c "[ -e $disk ] || mknod $disk b $(stat -c '%Hr %Lr' "$disk")"
+	loop=$(losetup --find --show --read-only "$disk")
+	exec {held}<"$loop"
+	losetup --detach "$loop"
+	on b sh -c "mknod $loop b $(stat -c '%Hr %Lr' "$loop")"
+}
+
+@test "S11: so does a loop device" { bars_during_the_wait 'loop' loop_on_b; }
 
 @test "a stop ends the admin's fsck, and neither lockd nor a reader" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 10s'

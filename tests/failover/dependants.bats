@@ -249,6 +249,26 @@ wakes_late() {
 	wakes_late 'agent two: promote'
 }
 
+@test "S6: nor does it start an agent again whose demotion has stopped it" {
+	install /dev/stdin agent <<-END
+		#!/bin/sh
+		role=/run/role
+		case \$1.\$(hostname) in
+		start.a) [ ! -e $PWD/begun ] || touch $PWD/ran; echo 0 >\$role ;;
+		promote.a) echo 8 >\$role ;;
+		demote.a) touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done
+			rm \$role; echo gave way >>/var/lib/holdfast/packages/late.log ;;
+		stop.*) rm -f \$role ;;
+		monitor.*) exit \$(cat \$role || echo 7) ;;
+		esac
+	END
+	add a late --set package_type=promotable --set agent_name=x --set "agent_type=ocf:$PWD/agent" --set agent_halt_timeout=100
+	nodes ask a value-set '"name":"promotion:late","value":"1"'
+	logged a 'package late is promoted'
+	nodes ask a value-set '"name":"promotion:late","value":"-1"'
+	wakes_late 'gave way'
+}
+
 @test "a packaged that stands still while clusterd restarts stops nothing" {
 	add a app -- sleep 1000
 	nodes signal STOP a packaged

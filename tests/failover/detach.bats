@@ -233,6 +233,14 @@ detach_hangs() {
 	wait $!
 }
 
+@test "S4: the stop of a detached copy by give-back is off the lease" {
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node a -- sleep 900
+	on a cmhaltnode -d
+	on a holdfast package give-back --stop db
+	jq -e '.is_by_hand == 1' "$NODES/a/run/packages/db/order"
+}
+
 @test "a halt with -f names what stays: detached, or by hand" {
 	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db --node b -- sleep 900

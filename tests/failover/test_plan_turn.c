@@ -468,6 +468,8 @@ static void a_detached_copy_is_attached_unless_declared_ended(void **state)
 	assert_int_equal(copy->state, COPY_DETACHED);
 	copy->state = COPY_HALTED;
 	assert_int_equal(report(COPY_DETACHED), TURN_STOP);
+	/* That order may be lost. */
+	assert_int_equal(report(COPY_DETACHED), TURN_STOP);
 }
 
 static void a_promoted_copy_is_detached_and_no_other_is_promoted(void **state)
