@@ -5,6 +5,7 @@
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
 #include "cli/package/cmd_package.h"
+#include "cluster/client/keepers_io.h"
 
 /* The word is about the copy that the operator saw. Another detach would have changed the view. */
 static int word_give(struct admin *admin, const char *node, json_int_t epoch, int is_first)
@@ -18,6 +19,21 @@ static int word_give(struct admin *admin, const char *node, json_int_t epoch, in
 			  json_pack("{s:s, s:b}", "node", node, "anew", is_first), GOAL_NO_FAULT);
 }
 
+/* S5: the word on an earlier boot does not cover a start by hand in this one. The log may not know of that yet. */
+static int new_copy_check(struct admin *admin, unsigned node)
+{
+	const char *name = admin->cli->args[0];
+	json_t *answer = NULL;
+	int rc = admin_ask(admin, node, "packages-by-hand", NULL, &answer);
+
+	if (rc == 0 && (member_is_true(answer, "claimed") || member_has(answer, "names", name)))
+		rc = ADMIN_FAIL(admin, RC_STATE, "see holdfast package give-back there",
+				"%s may run %s: it was started by hand there since",
+				admin->names[node], name);
+	json_decref(answer);
+	return admin_is_silence(rc) && !keepers_are_unknown(rc) ? 0 : rc;
+}
+
 /* S5: packaged refuses the word until the drain has passed. The first request begins that. */
 static int word_take(struct admin *admin, unsigned node, int is_unseen)
 {
@@ -28,14 +44,15 @@ static int word_take(struct admin *admin, unsigned node, int is_unseen)
 
 	if (!cm_given.is_preview &&
 	    (draft_fetch(admin, &applied, NULL) ||
-	     (is_unseen ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node))))
+	     (is_unseen ? absent_vouch_reboot(admin, name) ?: new_copy_check(admin, node)
+			: absent_vouch(admin, node))))
 		return admin->err.rc;
 	rc = word_give(admin, name, epoch, 1);
 	if (rc != RC_BUSY || cm_given.is_preview)
 		return rc;
 	admin->err = (struct err){ 0 };
 	if (absent_drain(admin, &applied.conf, node_bit(admin->self)) ||
-	    (!is_unseen && absent_off_check(admin, node)))
+	    (is_unseen ? new_copy_check(admin, node) : absent_off_check(admin, node)))
 		return admin->err.rc;
 	return word_give(admin, name, epoch, 0);
 }

@@ -488,7 +488,9 @@ static int adopt(struct change *change)
 	state->is_halted = 0;
 	state->last_node = (uint8_t)packaged.self;
 	/* S5: it stays detached until it rests on the lease. The write proves that the mirror is current. */
-	state->copies[packaged.self] = (struct copy){ .state = COPY_DETACHED };
+	state->copies[packaged.self] = (struct copy){
+		.state = COPY_DETACHED, .is_disabled = state->copies[packaged.self].is_disabled
+	};
 	table_mode_out(&change->out, packaged.self, packaged.incarnations[packaged.self],
 		       packaged.modes[packaged.self]);
 	return done(change, "gives the cluster", " on ", self);

@@ -24,7 +24,7 @@
  * 12. A detached copy may have another file than the log, after an apply or a restore. Step 5 holds for it until its text has
  *     shown that the log names all that it uses.
  *
- * A member is asked until it answers, and so is any node that is in doubt.
+ * A member is asked until it answers, and so is any node that is in doubt. So is a silent one, but nothing waits for that.
  * No time proves anything here, so the admin is told.
  */
 #include "base/crc32c.h"
@@ -34,7 +34,8 @@
 enum {
 	ANSWER_MS = 10000, /* for a node that hangs; clusterd gives a silent one up sooner */
 	ASK_AGAIN_MS = 1000,
-	TELL_MS = 3000, /* before a missing answer is worth an event */
+	SILENT_MS = 2000, /* more, before a silent node that is no member is asked again */
+	TELL_MS = 3000,	  /* before a missing answer is worth an event */
 };
 
 #define ANY_BOOT "?" /* an answer that has not named one */
@@ -355,8 +356,14 @@ static int peer_settle(unsigned n)
 	if (!incarnation && peer->err.rc)
 		peer->is_starting = 0;
 	if (!is_in_doubt(peer) && !peer->is_unasked &&
-	    (!must_answer(n) || peer->answered == incarnation))
+	    (!must_answer(n) || peer->answered == incarnation)) {
+		/* Its clusterd may return without joining, beside a copy by hand. */
+		if (is_silent(peer) && !incarnation && !peer->awaited &&
+		    turn_is_due(survey.until) &&
+		    turn_is_due(mono_add_ms(peer->again_at, SILENT_MS)))
+			peer_ask(n);
 		return !peer->awaited || turn_is_due(survey.until);
+	}
 	while (!peer->awaited && (peer->asked != incarnation || turn_is_due(peer->again_at)))
 		peer_ask(n);
 	return 0;

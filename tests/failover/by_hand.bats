@@ -111,6 +111,12 @@ load disks
 	eventually test ! -e "$NODES/a/state/packages/db.by-hand"
 	# Only the log remembers it now.
 	eventually on a cmhaltnode
+	# A word on the earlier boot says nothing of a start in this one.
+	exec {claim}>"$NODES/a/run/packages/.claim"
+	flock "$claim"
+	run ! on b holdfast package forget db a <<<a
+	[[ $output == *'a may run db: it was started by hand there since'* ]]
+	exec {claim}>&-
 	nodes power off a
 	nodes restart b packaged
 	run ! on b holdfast package start db
@@ -501,6 +507,48 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	eventually db_says b '.state == "running" and .on == ["b"]'
 	run ! on b holdfast package forget a <<<a
 	[[ $output == *'is no silent or rebooted node'* ]]
+}
+
+@test "S5: a node that returns during the drain voids the word that it is off" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	on a cmhaltcl -f
+	exec {claim}>"$NODES/a/run/packages/.claim"
+	flock "$claim"
+	on b cmruncl -n b
+	eventually holds_up 'somebody starts a package by hand on a'
+	nodes stop a
+	eventually holds_up 'switch it off and say so'
+	await b 'all(.nodes[].channels[]; .state == "down")'
+	on b strace -o trace -e trace=write -P "$PWD/drains" -e inject=write:signal=STOP:when=1 \
+		holdfast package forget a <<<a >drains 2>said 3>&- &
+	eventually grep -s 'stopped by' trace
+	nodes start a
+	await a true
+	on b pkill -CONT -x holdfast
+	wait $! || true
+	grep 'a is not off' said
+}
+
+b_forms_alone() { on b cmruncl -n b -f <<<a; }
+
+@test "S5: a copy by hand is entered when its silent node answers again, though that does not join" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --set auto_run=no -- sleep 900
+	on a cmmodpkg -d -n a db
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	nodes stop a packaged clusterd lockd
+	eventually b_forms_alone
+	on b holdfast package add web --node b -- sleep 901
+	nodes start a lockd clusterd packaged
+	eventually db_says b '.state == "detached" and .on == ["a"]'
+	# Its give-back changes no flag.
+	on a cmrunnode
+	eventually on a holdfast package give-back db
+	eventually db_says b '.state == "running" and .on == ["a"] and .settled'
+	db_says b '.nodes[0].switching == false'
 }
 
 @test "S5, S12: a member logs its own copy from an old file, and another boot that shows nothing does not end that" {
