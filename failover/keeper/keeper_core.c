@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "failover/keeper/keeper_core_parts.h"
 
@@ -619,6 +620,9 @@ static void time_charge(struct keeper_core *core, const struct keep_event *event
 
 	if (core->is_counting && mono_before(core->now, until))
 		core->run.start_spent_ns += until.ns - core->now.ns;
+	/* Another event may have come first, and have charged that time. */
+	else if (core->is_counting && event->unseen_ms)
+		core->run.start_spent_ns -= MIN(core->now.ns - until.ns, core->run.start_spent_ns);
 	core->is_counting = 0;
 	/* Several calls may tell of the same time, or of one before the halt. */
 	if (core->run.phase == COPY_HALTING && mono_before(core->run.halt_until, whole))

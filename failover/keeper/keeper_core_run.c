@@ -283,6 +283,11 @@ static void start_time_look(struct keeper_core *core)
 	core->is_counting = !*core->doing;
 	if (!core->is_counting || !keep_is_due(core, until))
 		return;
+	/* A keeper that has stood still may have yet to hear that the start has ended in time. */
+	if (!core->knows_all) {
+		core->wake = core->now;
+		return;
+	}
 	for (unsigned i = 1; i <= core->count; i++) {
 		/* It is made again, with the whole time. */
 		if (core->items[i].call == CALL_START && core->items[i].has_lapse) {

@@ -201,6 +201,19 @@ static void a_halt_gets_no_more_time_back_than_it_had(void **state)
 	assert_int_equal(mono_left_ms(now, core.run.halt_until), 5000);
 }
 
+static void an_order_to_a_keeper_that_was_away_makes_no_start_late(void **state)
+{
+	(void)state;
+	begin("run_script_timeout 3\n" SCRIPT SERVICE, 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	now = mono_add_ms(now, 9000);
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "");
+	THEN(step((struct keep_event){ .kind = KEEP_DONE, .item = 1, .unseen_ms = 8000 }),
+	     "start2");
+	THEN(after(1999), "");
+	THEN(after(1), "cancel2 [halting]");
+}
+
 static void after_maintenance_the_mounts_are_checked_first(void **state)
 {
 	(void)state;
@@ -1017,6 +1030,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_wish_waits_for_proof),
+		cmocka_unit_test(an_order_to_a_keeper_that_was_away_makes_no_start_late),
 		cmocka_unit_test(a_base_on_a_disk_that_cannot_reserve_waits_for_the_lost_node),
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
 		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
