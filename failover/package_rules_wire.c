@@ -547,6 +547,14 @@ int package_runs_with(const struct package *package, const char *name)
 	return strcmp(package->name, name) == 0;
 }
 
+int package_has_base(const struct package *package)
+{
+	for (unsigned d = 0; d < package->dependencies_count; d++)
+		if (package_runs_with(package, package->dependencies[d].package))
+			return 1;
+	return 0;
+}
+
 int package_may_run_on(const struct package *package, const char *node)
 {
 	int may = 0;

@@ -230,6 +230,9 @@ int package_has_agent_beyond_disks(const struct package *package);
 /* Is that its own name, or does it need that package up on the same node? */
 int package_runs_with(const struct package *package, const char *name);
 
+/* Does it need any other package up on the same node? */
+int package_has_base(const struct package *package);
+
 /* Would a keeper do the same for both? */
 int package_runs_same(const struct package *a, const struct package *b);
 

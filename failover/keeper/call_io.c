@@ -82,9 +82,6 @@ static enum keep_outcome package_clear(const struct keeper *keeper, const struct
 /* It may use those of a base too, and a keeper knows nothing of what its bases have. */
 static int may_use_disks(const struct keeper *keeper)
 {
-	for (unsigned d = 0; d < keeper->package->dependencies_count; d++)
-		if (package_runs_with(keeper->package, keeper->package->dependencies[d].package))
-			return 1;
 	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
 		const struct resource *resource = &keeper->package->resources[i];
 		const struct resource_use use = resource_use(resource);
@@ -92,7 +89,7 @@ static int may_use_disks(const struct keeper *keeper)
 		if (resource->kind == RESOURCE_FILE_SYSTEM || use.source || use.group)
 			return 1;
 	}
-	return storage_guards(keeper) != 0;
+	return storage_guards(keeper) || package_has_base(keeper->package);
 }
 
 static int is_first_start(const struct keeper_core *core, unsigned item)

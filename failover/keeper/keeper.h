@@ -132,7 +132,7 @@ int program_environment(const struct keeper *keeper, struct err *err);
 
 void environment_set(const char *name, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* Is it missing, but on a file system of the package? Then it cannot be judged before the start. */
+/* Is it missing, but perhaps on a file system of the package, or of a base? Then it cannot be judged before the start. */
 int program_is_away(const struct keeper *keeper, const char *path);
 
 /* Of options for a container: would its engine start it again, as after a boot? */

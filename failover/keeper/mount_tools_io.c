@@ -110,7 +110,7 @@ static void lazy_drop(struct command *command)
 		/* What follows t, O or N is their argument. */
 		while (has_flags && *(flag = strpbrk(word, "ltON") ?: word) == 'l')
 			memmove(flag, flag + 1, strlen(flag));
-		if (strcmp(word, "-") != 0 && strncmp(word, "--la", 4) != 0)
+		if (strcmp(word, "-") != 0 && strncmp(word, "--l", 3) != 0)
 			command->argv[kept++] = word;
 	}
 	while (command->count > kept)

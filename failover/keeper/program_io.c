@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/package_names_wire.h"
@@ -104,14 +105,18 @@ int program_environment(const struct keeper *keeper, struct err *err)
 
 int program_is_away(const struct keeper *keeper, const char *path)
 {
+	/* A keeper does not know where a base or an agent mounts. */
+	int may_come = package_has_base(keeper->package);
+
 	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
 		const struct resource *it = &keeper->package->resources[i];
 
-		if (it->kind == RESOURCE_FILE_SYSTEM &&
-		    strncmp(path, it->fs.directory, strlen(it->fs.directory)) == 0)
-			return access(path, F_OK) != 0;
+		may_come |= it->kind == RESOURCE_FILE_SYSTEM
+				    ? strcmp(path, it->fs.directory) == 0 ||
+					      path_is_below(path, it->fs.directory)
+				    : resource_use(it).source != NULL;
 	}
-	return 0;
+	return may_come && path[0] == '/' && access(path, F_OK) != 0;
 }
 
 /* What a tracer holds at its exit runs no more code, but has its files and ports. Returns whether it may yet end. */

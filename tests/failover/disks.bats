@@ -116,7 +116,7 @@ load disks
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	mkdir common
 	on a sh -c 'mkdir /run/mine && mount -o ro /dev/shared/db /run/mine'
-	db_add "fs_name $PWD/common" 'fs_directory /run/common' 'fs_type none' 'fs_mount_opt "-o bind"' 'fs_umount_opt "-vl --lazy"'
+	db_add "fs_name $PWD/common" 'fs_directory /run/common' 'fs_type none' 'fs_mount_opt "-o bind"' 'fs_umount_opt "-vl --l --lazy"'
 	runs_on b
 	noted '/dev/shared/db: is in use'
 	# An open descriptor keeps what a has read.

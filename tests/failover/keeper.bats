@@ -113,6 +113,13 @@ teardown_file() { box_down; }
 	[ "$(<"$T/errno")" = 38 ] # ENOSYS
 }
 
+@test "a missing program passes the validation only where a mount may bring it" {
+	local own=('fs_name scratch' 'fs_directory /run/scratch' 'fs_type tmpfs')
+	validate "${own[@]}" 'service_name s' 'service_cmd /run/scratch/app'
+	run ! validate "${own[@]}" 'service_name s' 'service_cmd /run/scratch2/app'
+	validate 'dependency_name d' 'dependency_condition base = up' 'service_name s' 'service_cmd /run/base/app'
+}
+
 @test "restarts are counted, and then the package fails" {
 	script dies 'exit 3'
 	start "${SLEEPER[@]}" 'service_name t' "service_cmd $T/dies" 'service_restart 1'
