@@ -519,14 +519,45 @@ int change_await(struct admin *admin, const json_t *names, const json_t *before,
 
 int change_was_refused;
 
+/* The package whose turn it is in change_each(), as it was when the command began; NULL: none. */
+static const json_t *as_typed;
+
+/* S11: a start, as a removal, is the admin's word that nothing is left. He cannot have meant what a stop has left since. */
+static void left_put(json_t *fields)
+{
+	json_t *copy;
+	size_t i;
+
+	if (as_typed)
+		json_object_set_new(fields, "left", json_array());
+	json_array_foreach (json_object_get(as_typed, "nodes"), i, copy) {
+		if (member_is_true(copy, "leftovers"))
+			member_add(fields, "left", member_text(copy, "name"));
+	}
+}
+
+static void cleared_tell(struct admin *admin, const char *name, const json_t *answer)
+{
+	char nodes[ADMIN_NAMES_BYTES];
+
+	if (member_count(answer, "cleared"))
+		admin_say(admin, "warning",
+			  "warning: package %s may have left something on %s. This command is your "
+			  "word that it is cleared away.",
+			  name, member_list(answer, "cleared", nodes, sizeof nodes));
+}
+
 static int change_ask(struct admin *admin, const char *name, const char *op, json_t *fields,
 		      json_t **answer)
 {
 	fields = fields ?: json_object();
 	object_put_text(&admin->out, fields, "name", name);
 	object_put_boolean(&admin->out, fields, "preview", cm_given.is_preview);
-	if (admin_ask(admin, 0, op, fields, answer) == 0)
+	left_put(fields);
+	if (admin_ask(admin, 0, op, fields, answer) == 0) {
+		cleared_tell(admin, name, *answer);
 		return 0;
+	}
 	change_was_refused = admin->err.rc == RC_STATE || admin->err.rc == RC_CONFIG;
 	return admin->err.rc;
 }
@@ -589,7 +620,9 @@ int change_each(struct admin *admin, int (*one)(struct admin *admin, const char 
 
 	for (size_t refusals = 0; rc == 0 && json_array_size(left); json_array_remove(left, 0)) {
 		change_was_refused = 0;
-		rc = one(admin, member_text(json_array_get(left, 0), "name"));
+		as_typed = json_array_get(left, 0);
+		rc = one(admin, member_text(as_typed, "name"));
+		as_typed = NULL;
 		refusals = rc ? refusals + 1 : 0;
 		if (rc && change_was_refused && refusals < json_array_size(left) &&
 		    json_array_append(left, json_array_get(left, 0)) == 0)
@@ -614,14 +647,19 @@ static int halted_check(struct admin *admin, const char *name)
 
 int change_delete(struct admin *admin, const char *name)
 {
+	json_t *answer = NULL;
 	char question[96];
+	int rc;
 
 	snprintf(question, sizeof question, "Delete the configuration of package %s?", name);
 	if (!cm_given.is_preview && !admin->cli->yes && halted_check(admin, name))
 		return admin->err.rc;
-	if ((!cm_given.is_preview && admin_consent(admin, question)) ||
-	    change_ask(admin, name, "package-delete", NULL, NULL))
+	if (!cm_given.is_preview && admin_consent(admin, question))
 		return admin->err.rc;
+	rc = change_ask(admin, name, "package-delete", NULL, &answer);
+	json_decref(answer);
+	if (rc)
+		return rc;
 	admin_say(admin, cm_given.is_preview ? "preview" : "done",
 		  "%s package %s. Its data and any GUARDED_DISK stay.",
 		  cm_given.is_preview ? "Would delete" : "Deleted", name);

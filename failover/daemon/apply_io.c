@@ -361,10 +361,14 @@ int apply_work_out(struct change *change)
 int delete_work_out(struct change *change)
 {
 	const char *name = change->world.packages[change->p]->name;
+	size_t used;
 
 	if (is_anywhere(&change->world.states[change->p]))
 		return err_set(&change->err, RC_STATE, "stop it first", "package %s: is not halted",
 			       name);
+	if (leftovers_forget(change, UINT16_MAX))
+		return change->err.rc;
+	used = strlen(change->deed);
 	change->world.packages[change->p] = NULL;
 	FOR_EACH_PACKAGE (p, &change->world) {
 		const struct package *other = change->world.packages[p];
@@ -376,6 +380,7 @@ int delete_work_out(struct change *change)
 					"package %s: %s has a dependency on it", name, other->name);
 	}
 	mirror_text_out(&change->out, change->p, "", &change->world.states[change->p]);
-	snprintf(change->deed, sizeof change->deed, "removes package %s", name);
+	snprintf(change->deed + used, sizeof change->deed - used, "%sremoves package %s",
+		 used ? ", and " : "", name);
 	return 0;
 }

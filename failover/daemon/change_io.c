@@ -118,11 +118,32 @@ static int nodes_ask(struct change *change, int nodes, const char *what)
 	return 0;
 }
 
-/* S11: the admin's word that nothing is left there. */
-static void leftovers_forget(struct package_state *state, int nodes)
+int leftovers_forget(struct change *change, int nodes)
 {
-	FOR_EACH_NODE_OF (n, nodes)
-		state->copies[n].has_leftovers = 0;
+	const int seen = json_object_get(change->request, "left")
+				 ? look_nodes(change->request, "left", &change->err)
+				 : ALL_NODES;
+	int cleared = 0;
+
+	if (seen < 0)
+		return seen;
+	FOR_EACH_NODE_OF (n, nodes) {
+		struct copy *copy = &change->world.states[change->p].copies[n];
+
+		if (!copy->has_leftovers)
+			continue;
+		if (!(seen >> (n - 1) & 1))
+			return err_set(&change->err, RC_STATE, "clear that away, and try again",
+				       "package %s: may have left something on %s meanwhile",
+				       name_of(change), node_name(n));
+		copy->has_leftovers = 0;
+		cleared |= 1 << (n - 1);
+		if (!json_object_get(change->answer, "cleared"))
+			json_object_set_new(change->answer, "cleared", json_array());
+		json_array_append_new(json_object_get(change->answer, "cleared"),
+				      json_string(node_name(n)));
+	}
+	return cleared ? done(change, "vouches that nothing is left of", " on ", cleared) : 0;
 }
 
 static int is_failover(const struct change *change)
@@ -149,10 +170,9 @@ static int start(struct change *change)
 	FOR_EACH_NODE_OF (n, (nodes && !is_failover(change) ? nodes : ALL_NODES))
 		if (enables)
 			state->copies[n].failures = 0;
-	if (is_failover(change))
-		leftovers_forget(state, ALL_NODES);
-	else if (enables)
-		leftovers_forget(state, nodes ?: ALL_NODES);
+	if ((is_failover(change) || enables) &&
+	    leftovers_forget(change, nodes && !is_failover(change) ? nodes : ALL_NODES))
+		return change->err.rc;
 	nodes = nodes ?: nodes_choose(change, 0, "can start nowhere");
 	if (nodes < 0 || nodes_ask(change, nodes, "cannot start there"))
 		return change->err.rc;
@@ -351,8 +371,9 @@ static int set(struct change *change)
 			state->copies[n].failures = state->copies[n].is_halted =
 				state->copies[n].is_revoked = 0;
 	}
-	if (json_is_true(enabled))
-		leftovers_forget(state, !nodes && is_failover(change) ? ALL_NODES : nodes);
+	if (json_is_true(enabled) &&
+	    leftovers_forget(change, !nodes && is_failover(change) ? ALL_NODES : nodes))
+		return change->err.rc;
 	if (!nodes) {
 		state->is_enabled = json_is_true(enabled);
 		state->is_halted &= !state->is_enabled;
@@ -456,6 +477,21 @@ static int leftovers_refuse(struct change *change, int others)
 		       name_of(change), first_of(left));
 }
 
+/* The planner would stop it at once, and start it nowhere. */
+static int end_refuse(struct change *change)
+{
+	struct copy *copy = &change->world.states[change->p].copies[packaged.self];
+	const struct plan *plan;
+
+	copy->state = COPY_RUNNING;
+	plan = look_plan(&change->world);
+	copy->state = COPY_DETACHED;
+	return plan->targets[change->p]
+		       ? 0
+		       : refused(change, plan, "would be stopped, so it still runs by hand",
+				 1 << (packaged.self - 1));
+}
+
 static int adopt(struct change *change)
 {
 	struct package_state *state = &change->world.states[change->p];
@@ -491,6 +527,8 @@ static int adopt(struct change *change)
 	state->copies[packaged.self] = (struct copy){
 		.state = COPY_DETACHED, .is_disabled = state->copies[packaged.self].is_disabled
 	};
+	if (end_refuse(change))
+		return change->err.rc;
 	table_mode_out(&change->out, packaged.self, packaged.incarnations[packaged.self],
 		       packaged.modes[packaged.self]);
 	return done(change, "gives the cluster", " on ", self);

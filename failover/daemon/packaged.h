@@ -303,6 +303,10 @@ struct change_op {
 
 void turn_request(struct rpc_call *call, const struct change_op *op);
 
+/* S11: take the request for the admin's word that nothing is left on `nodes`, and note that in the deed and the answer.
+ * RC_STATE if it names the leftovers that he has seen, and there are more. */
+int leftovers_forget(struct change *change, int nodes);
+
 /* ---- the ops ---- */
 
 extern const struct change_op change_ops[];
