@@ -45,6 +45,7 @@ teardown_file() { box_down; }
 	await 'running*'
 	pid=$(eventually pid_of '/bin/sleep 1001')
 	[ "$(inside ps -o user= "$pid")" = nobody ]
+	inside grep -qxP "Gid:(\t$(id -g nobody)){4}" "/proc/$pid/status"
 	eventually inside sh -c "cd /proc/$pid/fd && [ \"\$(echo *)\" = '0 1 2' ]"
 	eventually inside grep -qzx PEV_COLOUR=red "/proc/$pid/environ"
 	inside grep -qzx HOLDFAST_EPOCH=42 "/proc/$pid/environ"
