@@ -472,6 +472,15 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	} else if (own) {
 		keeper_say("%s: another mount covers the package's, and is unmounted with it",
 			   taken.point);
+	} else if (count && taken.has_copies && strcmp(stack[count - 1].number, taken.shown) == 0) {
+		/* S1: a bind mount shows another origin once its source is renamed or removed. */
+		return all_end(keeper, resource, &taken, err)
+			       ?: err_set(err, NOT_UNDONE,
+					  "unmount it before you start the package again",
+					  "%s: what is mounted there may be the package's, with a "
+					  "source "
+					  "that was renamed",
+					  taken.point);
 	} else if (count) {
 		keeper_say("%s: what is there is not the package's, and stays mounted; unmount it "
 			   "before the next start here",

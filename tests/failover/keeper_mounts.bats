@@ -178,8 +178,10 @@ is_left_alone() {
 	inside mkdir /run/here /run/there
 	remounted "$one" ext4 rw "$other"
 	is_left_alone
+	# S1: this one looks as if its source had been renamed.
 	remounted /run/here none bind --bind /run/there
-	is_left_alone
+	halt 'service halt'
+	inside umount "/run/$P"
 	remounted mine tmpfs rw -t tmpfs theirs
 	is_left_alone
 	exec {first}<&- {second}<&-
@@ -985,4 +987,14 @@ ctypes.CDLL(None).pthread_exit(None)" &>/dev/null 3>&-
 	eventually test -e "$T/began"
 	exec {first}<&- {second}<&-
 	halt
+}
+
+@test "S1: a bind mount whose source was renamed stays, and the package has leftovers" {
+	inside mkdir -p /run/renamed/before
+	start 'fs_name /run/renamed/before' 'fs_directory /run/renamed.bound' 'fs_mount_opt "-o bind"'
+	await 'running*'
+	inside mv /run/renamed/{before,after}
+	halt '* halt'
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+	inside umount /run/renamed.bound
 }
