@@ -6,7 +6,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "failover/keeper/keeper_core_parts.h"
 
@@ -618,11 +617,11 @@ static void time_charge(struct keeper_core *core, const struct keep_event *event
 	const mono_t until = mono_add_ms(event->now, -event->unseen_ms);
 	const mono_t whole = mono_add_ms(event->now, core->package->halt_ms);
 
-	if (core->is_counting && mono_before(core->now, until))
+	/* Time is given back if another event has come first, and was charged with it. */
+	if (core->is_counting && (event->unseen_ms || mono_before(core->now, until)))
 		core->run.start_spent_ns += until.ns - core->now.ns;
-	/* Another event may have come first, and have charged that time. */
-	else if (core->is_counting && event->unseen_ms)
-		core->run.start_spent_ns -= MIN(core->now.ns - until.ns, core->run.start_spent_ns);
+	if (core->run.start_spent_ns < 0)
+		core->run.start_spent_ns = 0;
 	core->is_counting = 0;
 	/* Several calls may tell of the same time, or of one before the halt. */
 	if (core->run.phase == COPY_HALTING && mono_before(core->run.halt_until, whole))
