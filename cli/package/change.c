@@ -531,7 +531,7 @@ static void left_put(json_t *fields)
 	if (as_typed)
 		json_object_set_new(fields, "left", json_array());
 	json_array_foreach (json_object_get(as_typed, "nodes"), i, copy) {
-		if (member_is_true(copy, "leftovers"))
+		if (member_is_true(copy, "leftovers") || member_is_true(copy, "revoked"))
 			member_add(fields, "left", member_text(copy, "name"));
 	}
 }

@@ -366,7 +366,7 @@ int delete_work_out(struct change *change)
 	if (is_anywhere(&change->world.states[change->p]))
 		return err_set(&change->err, RC_STATE, "stop it first", "package %s: is not halted",
 			       name);
-	if (leftovers_forget(change, UINT16_MAX))
+	if (leftovers_forget(change, UINT16_MAX, 1))
 		return change->err.rc;
 	used = strlen(change->deed);
 	change->world.packages[change->p] = NULL;

@@ -118,7 +118,7 @@ static int nodes_ask(struct change *change, int nodes, const char *what)
 	return 0;
 }
 
-int leftovers_forget(struct change *change, int nodes)
+int leftovers_forget(struct change *change, int nodes, int with_revoked)
 {
 	const int seen = json_object_get(change->request, "left")
 				 ? look_nodes(change->request, "left", &change->err)
@@ -130,13 +130,14 @@ int leftovers_forget(struct change *change, int nodes)
 	FOR_EACH_NODE_OF (n, nodes) {
 		struct copy *copy = &change->world.states[change->p].copies[n];
 
-		if (!copy->has_leftovers)
+		if (!copy->has_leftovers && !(with_revoked && copy->is_revoked))
 			continue;
 		if (!(seen >> (n - 1) & 1))
 			return err_set(&change->err, RC_STATE, "clear that away, and try again",
 				       "package %s: may have left something on %s meanwhile",
 				       name_of(change), node_name(n));
 		copy->has_leftovers = 0;
+		copy->is_revoked &= !with_revoked;
 		cleared |= 1 << (n - 1);
 		if (!json_object_get(change->answer, "cleared"))
 			json_object_set_new(change->answer, "cleared", json_array());
@@ -171,7 +172,7 @@ static int start(struct change *change)
 		if (enables)
 			state->copies[n].failures = 0;
 	if ((is_failover(change) || enables) &&
-	    leftovers_forget(change, nodes && !is_failover(change) ? nodes : ALL_NODES))
+	    leftovers_forget(change, nodes && !is_failover(change) ? nodes : ALL_NODES, 0))
 		return change->err.rc;
 	nodes = nodes ?: nodes_choose(change, 0, "can start nowhere");
 	if (nodes < 0 || nodes_ask(change, nodes, "cannot start there"))
@@ -368,11 +369,10 @@ static int set(struct change *change)
 	FOR_EACH_NODE_OF (n, nodes) {
 		state->copies[n].is_disabled = !json_is_true(enabled);
 		if (json_is_true(enabled))
-			state->copies[n].failures = state->copies[n].is_halted =
-				state->copies[n].is_revoked = 0;
+			state->copies[n].failures = state->copies[n].is_halted = 0;
 	}
 	if (json_is_true(enabled) &&
-	    leftovers_forget(change, !nodes && is_failover(change) ? ALL_NODES : nodes))
+	    leftovers_forget(change, !nodes && is_failover(change) ? ALL_NODES : nodes, nodes != 0))
 		return change->err.rc;
 	if (!nodes) {
 		state->is_enabled = json_is_true(enabled);

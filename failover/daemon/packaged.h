@@ -304,8 +304,8 @@ struct change_op {
 void turn_request(struct rpc_call *call, const struct change_op *op);
 
 /* S11: take the request for the admin's word that nothing is left on `nodes`, and note that in the deed and the answer.
- * RC_STATE if it names the leftovers that he has seen, and there are more. */
-int leftovers_forget(struct change *change, int nodes);
+ * RC_STATE if it names the leftovers that he has seen, and there are more. A revoked copy counts only `with_revoked`. */
+int leftovers_forget(struct change *change, int nodes, int with_revoked);
 
 /* ---- the ops ---- */
 

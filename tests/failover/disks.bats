@@ -1032,6 +1032,17 @@ guest_add() {
 	nodes back data b
 }
 
+@test "S11: a word that has not seen a revoked copy does not cover it" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	guest_add
+	run -1 on b holdfast package stop db
+	eventually db_says b '.nodes[0].revoked'
+	nodes ask b package-set '"name":"db","enabled":true,"nodes":["a"],"left":[]' | grep 'on a meanwhile'
+	db_says b '.nodes[0].revoked'
+	run -0 on b cmmodpkg -e -n a db
+	[[ $output == *'This command is your word'* ]]
+}
+
 @test "S5: no disks are taken away while an address of cmmodnet may be left" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
 	db_add 'halt_failure_policy block'
