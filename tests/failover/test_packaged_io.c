@@ -420,10 +420,13 @@ static void a_write_that_another_has_overtaken_is_not_acted_on(void **state)
 
 static void halted_copy_put(void)
 {
+	const mono_t until = mono_add_ms(clock_now(), 90000);
+
 	copy_runs();
 	order_put(COPY_HALTED);
 	/* An earlier test may have started a real keeper, which soon ends. */
 	do {
+		assert_true(mono_before(clock_now(), until));
 		report_put(COPY_HALTED);
 		machine_read("db");
 	} while (state_told() != COPY_HALTED);
