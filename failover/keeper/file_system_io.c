@@ -478,8 +478,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 			       ?: err_set(err, NOT_UNDONE,
 					  "unmount it before you start the package again",
 					  "%s: what is mounted there may be the package's, with a "
-					  "source "
-					  "that was renamed",
+					  "source that was renamed",
 					  taken.point);
 	} else if (count) {
 		keeper_say("%s: what is there is not the package's, and stays mounted; unmount it "
