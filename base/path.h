@@ -9,28 +9,48 @@
 
 #include <string.h>
 
-/* Slashes at the end of `folder` do not count. So "/a/" lies below "/a", and "/a" does not. */
-static inline int path_is_below(const char *path, const char *folder)
+/* The length of the separator at `at`. "//" and "/./" are one separator each. */
+static inline size_t path_gap(const char *at)
 {
-	size_t length = strlen(folder);
+	size_t length = 0;
 
-	while (length && folder[length - 1] == '/')
-		length--;
-	return strncmp(path, folder, length) == 0 && path[length] == '/';
+	while (at[length] == '/')
+		length += 1 + (at[length + 1] == '.' && strcspn(at + length + 1, "/") == 1);
+	return length;
 }
 
-/* Slashes at their ends do not count. */
+/* What follows `folder` in `path`; NULL if it does not begin so. A separator at the end of `folder` does not count. */
+static inline const char *path_after(const char *path, const char *folder)
+{
+	while (folder[path_gap(folder)]) {
+		if (*path != *folder)
+			return NULL;
+		path += path_gap(path) ?: 1;
+		folder += path_gap(folder) ?: 1;
+	}
+	return path;
+}
+
+/* "/a/" lies below "/a", and "/a" does not. */
+static inline int path_is_below(const char *path, const char *folder)
+{
+	const char *rest = path_after(path, folder);
+
+	return rest && *rest == '/';
+}
+
+/* Separators at their ends do not count. */
 static inline int paths_equal(const char *a, const char *b)
 {
-	while (*a && *a == *b)
-		a++, b++;
-	return !a[strspn(a, "/")] && !b[strspn(b, "/")];
+	const char *rest = path_after(a, b);
+
+	return rest && !rest[path_gap(rest)];
 }
 
 /* Are they the same, or is one below the other? */
 static inline int paths_overlap(const char *a, const char *b)
 {
-	return strcmp(a, b) == 0 || path_is_below(a, b) || path_is_below(b, a);
+	return paths_equal(a, b) || path_is_below(a, b) || path_is_below(b, a);
 }
 
 #endif

@@ -50,6 +50,11 @@ static const char *if_same(const char *a, const char *b)
 	return a && b && strcmp(a, b) == 0 ? a : NULL;
 }
 
+static const char *if_same_path(const char *a, const char *b)
+{
+	return a && b && paths_equal(a, b) ? a : NULL;
+}
+
 /* An OCF agent names its files after its instance. */
 static int agents_clash(const struct resource *a, const struct resource *b)
 {
@@ -194,8 +199,8 @@ const char *package_resources_clash(const struct resource *a, const struct resou
 		return a->name;
 	if (address)
 		return NULL;
-	return if_same(device_of(a), device_of(b))
-		       ?: if_same(package_mount_point(a), package_mount_point(b))
+	return if_same_path(device_of(a), device_of(b))
+		       ?: if_same_path(package_mount_point(a), package_mount_point(b))
 		       ?: volumes_clash(a, b);
 }
 
