@@ -312,22 +312,29 @@ static int uses_disks_bare(const struct keeper *keeper)
 	return storage_guards(keeper) != 0;
 }
 
+/* The list names what is denied if it begins with "~", else what is allowed. A call with ":" gets that error.
+ * S1: a systemd that shows no list denies nothing. */
+static int filter_denies_rings(const char *shown)
+{
+	static const char key[] = "\nSystemCallFilter=", name[] = "io_uring_setup";
+	const char *line = strstr(shown, key), *call = strstr(line ?: "", name);
+
+	if (!line || line[strlen(key)] == '\n')
+		return 0;
+	if (line[strlen(key)] == '~')
+		return call != NULL;
+	return !call || call[strlen(name)] == ':';
+}
+
 int unit_rings_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
-	const char *call;
 
 	if (!hold_is_unreserved() || !uses_disks_bare(keeper))
 		return 0;
 	if (unit_properties_show(unit->name, "--property=Id,SystemCallFilter", shown, err))
 		return err->rc;
-	if (!strstr(shown, ".service\n"))
-		return 0;
-	/* The list names what is denied if it begins with "~", else what is allowed. A call with ":" gets that error. */
-	call = strstr(shown, "io_uring_setup");
-	if (strstr(shown, "\nSystemCallFilter=~") ? call != NULL
-	    : call				  ? call[strlen("io_uring_setup")] == ':'
-						  : !strstr(shown, "\nSystemCallFilter=\n"))
+	if (!strstr(shown, ".service\n") || filter_denies_rings(shown))
 		return 0;
 	return err_set(err, RC_CONFIG, "give it SystemCallFilter=~io_uring_setup:ENOSYS",
 		       "a guarded disk cannot reserve, so a write by io_uring could land after the "
