@@ -211,17 +211,19 @@ int undo_is_needed(const char *name, struct err *err)
 		return err_set(
 			err, RC_CONFIG,
 			"set RemainAfterExit=no, and undo its work in a unit with Type=oneshot",
-			"it has RemainAfterExit=yes and a main process, whose end would skip its "
-			"ExecStop=");
+			"it has RemainAfterExit=yes and a main process, after whose end nobody "
+			"could "
+			"tell whether its stop commands have run");
 	if (strstr(shown, "\nRootDirectory=/") || strstr(shown, "\nRootImage=/"))
-		return err_set(err, RC_CONFIG, "call chroot in its commands instead",
-			       "it has a root of its own, where its ExecStop= cannot be watched");
+		return err_set(
+			err, RC_CONFIG, "call chroot in its commands instead",
+			"it has a root of its own, where its stop commands cannot be watched");
 	for (size_t i = 0; i < sizeof mounts / sizeof *mounts; i++) {
 		const char *line = strstr(shown, mounts[i]);
 
 		if (line && line[strlen(mounts[i])] != '\n')
 			return err_set(err, RC_CONFIG, "call unshare in its commands instead",
-				       "it has %s, under which its ExecStop= cannot be watched",
+				       "it has %s, under which its stop commands cannot be watched",
 				       mounts[i] + 1);
 	}
 	return stop.forgives ? forgiving_refuse(err) : 1;

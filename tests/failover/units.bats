@@ -298,7 +298,7 @@ teardown_file() {
 	run -1 validate 'systemd_unit stubborn'
 	[[ $output == *RefuseManualStop* ]]
 	run -1 validate 'systemd_unit masking'
-	[[ $output == *'would skip its ExecStop='* ]]
+	[[ $output == *'whether its stop commands have run'* ]]
 	run -1 validate 'systemd_unit jailed'
 	[[ $output == *'a root of its own'* ]]
 	run -1 validate 'systemd_unit login'
