@@ -164,6 +164,10 @@ static int start(struct change *change)
 		return err_set(&change->err, RC_STATE, "holdfast package move moves it",
 			       "package %s: runs on %s already", name_of(change),
 			       first_of(running));
+	/* The copies that were not named stay down, as after a stop of each. */
+	if (state->is_halted && enables && change->world.packages[change->p]->copies > 1)
+		FOR_EACH_NODE_OF (n, ALL_NODES)
+			state->copies[n].is_halted = change->world.conf->nodes[n].name != NULL;
 	state->is_halted = 0;
 	state->is_enabled |= enables;
 	FOR_EACH_NODE_OF (n, nodes ?: ALL_NODES)

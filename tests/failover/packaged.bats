@@ -82,6 +82,16 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	[[ $output == *'cannot change its type'* ]]
 }
 
+@test "a start on one node leaves the other copies of a stopped package down" {
+	on a holdfast package add m --set package_type=multi_node -- sleep 900
+	added=(m)
+	on a holdfast package stop m
+	on a holdfast package start -n b m
+	package_is b m '.settled and .on == ["b"]'
+	on a holdfast package start m
+	package_is a m '.on == ["a", "b"]'
+}
+
 @test "S11: a package is not moved from under a dependant in maintenance" {
 	package db
 	package web "${needs_db[@]}"
