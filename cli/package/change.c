@@ -393,7 +393,13 @@ static int outcome_judge(struct admin *admin, const json_t *package, const json_
 	return 0;
 }
 
-/* The first of them that is not settled. One that is blocked may stay so, and hold up all the others. */
+static int has_ended_revoked(const json_t *package)
+{
+	return member_is_true(package, "settled") && !member_count(package, "on") &&
+	       package_flagged_node(package, "revoked");
+}
+
+/* The first of them that is not settled. One that is blocked or revoked may stay so, and hold up all the others. */
 static const json_t *busy_find(const json_t *survey, const json_t *names)
 {
 	const json_t *busy = NULL, *name;
@@ -402,7 +408,7 @@ static const json_t *busy_find(const json_t *survey, const json_t *names)
 	json_array_foreach (names, i, name) {
 		const json_t *package = member_named(survey, "packages", json_string_value(name));
 
-		if (package_has_copy(package, NULL, "blocked"))
+		if (package_has_copy(package, NULL, "blocked") || has_ended_revoked(package))
 			return NULL;
 		if (!busy && !member_is_true(package, "settled"))
 			busy = package;

@@ -962,7 +962,15 @@ guest_add() {
 	on b holdfast package stop db
 }
 
-@test "S11: so it does if only a mount by hand keeps its disk" {
+@test "such a stop does not wait for the start of that rival" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	guest_add
+	must b package-apply '"texts":["package_name rival\nnode_name b\ndependency_name d\ndependency_condition db = down\ndependency_location all_nodes\n"]'
+	run -1 on b holdfast package stop -t 40 db
+	[[ $output == *'may still run on a'* && $output != *'waited in vain'* ]]
+}
+
+@test "S11: a stop fails too if only a mount by hand keeps the disk" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
 	on a holdfast package add db -- sleep 900
 	on a mount --mkdir /dev/shared/db /run/db
