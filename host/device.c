@@ -208,6 +208,13 @@ uint64_t device_sequence(const char *number)
 	return 0;
 }
 
+int device_is_read_only(const char *number)
+{
+	char text[4];
+
+	return attribute_read(number, "ro", text, sizeof text) && text[0] == '1';
+}
+
 int device_is_gone(const char *number, uint64_t sequence)
 {
 	const uint64_t now = device_sequence(number);

@@ -57,6 +57,9 @@ uint64_t device_sequence(const char *number);
  * This call never waits. */
 int device_is_gone(const char *number, uint64_t sequence);
 
+/* Is it protected against writes? This call never waits. */
+int device_is_read_only(const char *number);
+
 /* How many sectors of 512 bytes it has written. 0: unknown. This call never waits. */
 uint64_t device_writes(const char *number);
 

@@ -353,6 +353,17 @@ static int point_find(const char *handle, char point[PATH_MAX])
 	return length > 0;
 }
 
+/* The stop of a package ends all mounts of its file systems, so also one that is bound to a folder there. */
+static int bound_check(const struct keeper *keeper, const struct resource *resource,
+		       struct err *err)
+{
+	char real[PATH_MAX + 1];
+
+	if (!options_bind(resource->fs.mount_options) || !realpath(resource->name, real))
+		return 0;
+	return taken_outer_check(keeper, strcat(real, "/"), err);
+}
+
 /* Another user could swap a folder of his for a link to /etc. So below such a folder the mount goes by the descriptor. */
 static int folder_mount(const struct keeper *keeper, const struct resource *resource, int folder,
 			int is_foreign, struct err *err)
@@ -370,7 +381,7 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (mounted_at(point, stack))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if (nesting_check(keeper, point, err) ||
+	if (nesting_check(keeper, point, err) || bound_check(keeper, resource, err) ||
 	    source_resolve(keeper, resource->name, source, err) ||
 	    source_identity_check(keeper, resource->name, source, err) ||
 	    source_name_check(keeper, resource->name, err) ||
@@ -378,7 +389,7 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 		return err->rc;
 	if (device_number(source, number, &ignored) == 0) {
 		if (device_prepare(keeper, resource, resource->name, source, err) ||
-		    fsck_run(resource, source, err))
+		    (!device_is_read_only(number) && fsck_run(resource, source, err)))
 			return err->rc;
 	} else if (is_foreign && !is_in_memory(resource->fs.type, source)) {
 		return path_is_needed(resource)

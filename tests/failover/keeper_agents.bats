@@ -423,6 +423,14 @@ odd_monitor() {
 	halt 'service halt'
 }
 
+@test "S1: nor a stop after which the monitor says \"promoted, and failed\"" {
+	script liar 'case $1 in start) touch on ;; stop) [ ! -e on ] || touch bad ;;' 'monitor) [ ! -e bad ] || exit 9; [ -e on ] || exit 7 ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/liar" 'agent_halt_timeout 2'
+	await 'running*'
+	halt 'none halt'
+	logged 'it still runs'
+}
+
 @test "an init script whose unit is masked is refused, and leaves nothing" {
 	agent masked true
 	inside sh -c 'mkdir -p /etc/systemd/system; ln -s /dev/null /etc/systemd/system/masked.service'

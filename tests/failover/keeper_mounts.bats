@@ -143,6 +143,18 @@ kept = mmap.mmap(0, 4 << 20, prot=mmap.PROT_READ); print(len(kept[:]), flush=Tru
 	P=outer halt
 }
 
+@test "so does a bind mount whose source lies there" {
+	local bind=('fs_name /run/outer' 'fs_type none' 'fs_mount_opt bind' "fs_directory /run/$P")
+	P=outer start 'fs_name one' 'fs_type tmpfs' 'fs_directory /run/outer'
+	P=outer await 'running*'
+	start "${bind[@]}"
+	await 'halted*ended*of package outer*'
+	start 'dependency_name d' 'dependency_condition outer = up' "${bind[@]}"
+	await 'running*'
+	halt
+	P=outer halt
+}
+
 # twins: two loop devices, $one and $other, with the same file system. They go with their last user.
 twins() {
 	mkfs.ext4 -q -L twin "$T/disk" 4M
@@ -298,6 +310,31 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	script fsck 'exit 4'
 	PATH=$T:$PATH start "fs_name $one" "fs_directory /run/$P" 'fs_type ext4'
 	await 'halted start here none ended*fsck has ended with status 4*'
+	exec {first}<&- {second}<&-
+}
+
+@test "a device that is protected against writes is mounted without fsck" {
+	local device held
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show --read-only "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	start "fs_name $device" "fs_directory /run/$P" 'fs_type ext4' 'fs_mount_opt ro'
+	await '@(running|halted)*'
+	exec {held}<&-
+	[[ $(ask read) == running* ]]
+}
+
+@test "S1: a file system fails its check if its disk cannot be read" {
+	local one other first second
+	twins
+	text "fs_name $one" "fs_directory /run/$P" 'fs_type ext4' 'fs_mount_opt ro' | ask start detached
+	await 'detached*ended*'
+	inside strace -f -o /dev/null -P "$one" -e trace=read -e inject=read:error=EIO \
+		"$HOLDFAST_BUILD/tests/keeper_ask" adopt "$P" running &>/dev/null &
+	await '@(failing|halted)*cannot be read*'
+	halt 'service none'
+	wait $!
 	exec {first}<&- {second}<&-
 }
 
