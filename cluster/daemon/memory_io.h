@@ -64,6 +64,10 @@ struct memory {
 	nodes_t confirmed;
 	nodes_t rivals; /* lost nodes that have certainly had a lease in another view since */
 	uint32_t self;	/* the node that all this is of; 0: not known */
+	/* The newest table that packaged was shown with quorum in this membership; see table_io.c. */
+	struct memory_shown {
+		uint64_t epoch, log_epoch, version;
+	} shown;
 };
 
 /* A kill must not pair an epoch with the length of another. */

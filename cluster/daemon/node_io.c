@@ -191,6 +191,7 @@ static void config_make(struct clusterd *daemon, uint32_t watchdog_ms,
 		memory->incarnation++;
 	} else {
 		memory->member_since = 0;
+		memory->shown = (struct memory_shown){ 0 };
 		/* After a halt that was taken back, the store has served without a break. */
 		if (!node.holders) {
 			memory->trusted = (struct store_version){ 0 };

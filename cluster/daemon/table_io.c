@@ -52,10 +52,33 @@ static int takes_nothing_new(const struct clusterd *daemon, unsigned node)
 				     : daemon->node.views.reports[node].keeps_old_config);
 }
 
+/* S5: packaged takes proofs and flags from a table that has quorum, so that must never go back in time. It would after a restart
+ * on a full disk, which keeps the lease and reads an old file; and under a new coordinator that has not committed all yet.
+ * A later log that is all committed counts even so: an override may have cut the history short. */
+static int table_has_quorum(const struct clusterd *daemon, uint64_t version)
+{
+	const struct log *log = &daemon->node.log.log;
+	struct memory_shown *shown = &daemon->memory->shown;
+
+	if (!daemon->lease.since || !mono_before(clock_now(), daemon->lease.until) ||
+	    daemon->view->epoch < shown->epoch || log->position.epoch < shown->log_epoch)
+		return 0;
+	if (version < shown->version &&
+	    (log->position.epoch == shown->log_epoch || log->committed < log->position.length))
+		return 0;
+	/* A kill must not pair the new log with a version that it never reaches. */
+	shown->version = version;
+	atomic_signal_fence(memory_order_seq_cst);
+	shown->log_epoch = log->position.epoch;
+	shown->epoch = daemon->view->epoch;
+	return 1;
+}
+
 static json_t *facts_make(const struct clusterd *daemon)
 {
 	const struct log *log = &daemon->node.log.log;
 	const struct view *view = daemon->view;
+	const uint64_t version = version_until(log, log->committed);
 	json_t *nodes = json_array();
 
 	FOR_EACH_NODE (n, view->members | view->lost)
@@ -69,14 +92,12 @@ static json_t *facts_make(const struct clusterd *daemon)
 				  takes_nothing_new(daemon, n)));
 	return json_pack("{s:i, s:I, s:I, s:I, s:I, s:b, s:s?, s:o, s:b, s:b, s:b, s:O*, s:o*}",
 			 "self", (int)daemon->self, "epoch", (json_int_t)view->epoch, "log",
-			 (json_int_t)log->position.epoch, "version",
-			 (json_int_t)version_until(log, log->committed), "since",
+			 (json_int_t)log->position.epoch, "version", (json_int_t)version, "since",
 			 (json_int_t)daemon->lease.since, "quorate",
-			 daemon->lease.since && mono_before(clock_now(), daemon->lease.until),
-			 "stop", daemon->lease.stop, "nodes", nodes, "newcomers",
-			 clusterd_newcomers(daemon), "idle", daemon->memory->is_idle, "old_config",
-			 daemon->node.has_old_config, "unreached", clusterd_unreached(), "missed",
-			 clusterd_missed(daemon));
+			 table_has_quorum(daemon, version), "stop", daemon->lease.stop, "nodes",
+			 nodes, "newcomers", clusterd_newcomers(daemon), "idle",
+			 daemon->memory->is_idle, "old_config", daemon->node.has_old_config,
+			 "unreached", clusterd_unreached(), "missed", clusterd_missed(daemon));
 }
 
 static void reader_answer(struct clusterd *daemon)
