@@ -3,13 +3,13 @@
  * state_wire.c - the state of a package in the log; see state_wire.h.
  *
  * Flags, the last node, the set of nodes whose copy is not all zeros, and nine bytes for each of those.
- * With the fourth flag, unrest and circumstances stand before the copies.
+ * With the fourth flag, unrest and circumstances stand before the copies. With the fifth, left_stamp follows them.
  */
 #include "failover/state_wire.h"
 
 #include <string.h>
 
-enum { HEAD_BYTES = 4, UNREST_BYTES = 4, COPY_BYTES = 9 };
+enum { HEAD_BYTES = 4, UNREST_BYTES = 4, COPY_BYTES = 9, STAMP_BYTES = 4 };
 
 static int is_blank(const struct copy *copy)
 {
@@ -24,8 +24,9 @@ void state_out(struct bytes_out *out, const struct package_state *state)
 
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
 		nodes |= (uint16_t)(!is_blank(&state->copies[n]) << (n - 1));
-	bytes_put8(out, (uint8_t)(state->is_enabled | state->is_halted << 1 |
-				  state->is_maintained << 2 | (state->unrest != 0) << 3));
+	bytes_put8(out,
+		   (uint8_t)(state->is_enabled | state->is_halted << 1 | state->is_maintained << 2 |
+			     (state->unrest != 0) << 3 | (state->left_stamp != 0) << 4));
 	bytes_put8(out, state->last_node);
 	bytes_put16(out, nodes);
 	if (state->unrest) {
@@ -48,6 +49,8 @@ void state_out(struct bytes_out *out, const struct package_state *state)
 					  copy->has_leftovers << 6 | copy->is_role_unsure << 7));
 		bytes_put32(out, (uint32_t)copy->promotion);
 	}
+	if (state->left_stamp)
+		bytes_put32(out, state->left_stamp);
 }
 
 static int copy_in(struct bytes_in *in, struct copy *copy)
@@ -100,6 +103,11 @@ int state_in(struct bytes_in *in, struct package_state *state)
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
 		if (nodes >> (n - 1) & 1 && !copy_in(in, &state->copies[n]))
 			return 0;
+	if (flags >> 4 & 1) {
+		if (bytes_left(in) < STAMP_BYTES)
+			return 0;
+		state->left_stamp = bytes_get32(in);
+	}
 	return last_node <= CLUSTER_NODES_MAX;
 }
 

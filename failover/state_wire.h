@@ -95,6 +95,7 @@ struct package_state {
 	uint8_t last_node;     /* where it started last */
 	uint16_t unrest,
 		circumstances; /* so often it went down healthy, while those stayed the same */
+	uint32_t left_stamp;   /* changes whenever a copy may have left something anew; 0: never */
 	struct copy copies[CLUSTER_NODES_MAX + 1]; /* by node, from 1 */
 };
 

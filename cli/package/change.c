@@ -528,20 +528,6 @@ int change_was_refused;
 /* The package whose turn it is in change_each(), as it was when the command began; NULL: none. */
 static const json_t *as_typed;
 
-/* S11: a start, as a removal, is the admin's word that nothing is left. He cannot have meant what a stop has left since. */
-static void left_put(json_t *fields)
-{
-	json_t *copy;
-	size_t i;
-
-	if (as_typed)
-		json_object_set_new(fields, "left", json_array());
-	json_array_foreach (json_object_get(as_typed, "nodes"), i, copy) {
-		if (member_is_true(copy, "leftovers") || member_is_true(copy, "revoked"))
-			member_add(fields, "left", member_text(copy, "name"));
-	}
-}
-
 static void cleared_tell(struct admin *admin, const char *name, const json_t *answer)
 {
 	char nodes[ADMIN_NAMES_BYTES];
@@ -559,7 +545,10 @@ static int change_ask(struct admin *admin, const char *name, const char *op, jso
 	fields = fields ?: json_object();
 	object_put_text(&admin->out, fields, "name", name);
 	object_put_boolean(&admin->out, fields, "preview", cm_given.is_preview);
-	left_put(fields);
+	/* S11: a start, as a removal, is the admin's word that nothing is left. He cannot have meant what a stop has left since. */
+	if (as_typed)
+		json_object_set_new(fields, "left_stamp",
+				    json_integer(member_number(as_typed, "left_stamp")));
 	if (admin_ask(admin, 0, op, fields, answer) == 0) {
 		cleared_tell(admin, name, *answer);
 		return 0;

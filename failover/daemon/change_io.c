@@ -120,19 +120,15 @@ static int nodes_ask(struct change *change, int nodes, const char *what)
 
 int leftovers_forget(struct change *change, int nodes, int with_revoked)
 {
-	const int seen = json_object_get(change->request, "left")
-				 ? look_nodes(change->request, "left", &change->err)
-				 : ALL_NODES;
+	const json_t *seen = json_object_get(change->request, "left_stamp");
 	int cleared = 0;
 
-	if (seen < 0)
-		return seen;
 	FOR_EACH_NODE_OF (n, nodes) {
 		struct copy *copy = &change->world.states[change->p].copies[n];
 
 		if (!copy->has_leftovers && !(with_revoked && copy->is_revoked))
 			continue;
-		if (!(seen >> (n - 1) & 1))
+		if (seen && json_integer_value(seen) != change->world.states[change->p].left_stamp)
 			return err_set(&change->err, RC_STATE, "clear that away, and try again",
 				       "package %s: may have left something on %s meanwhile",
 				       name_of(change), node_name(n));

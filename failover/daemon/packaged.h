@@ -288,9 +288,10 @@ struct change {
 	unsigned p;	      /* the package that it names */
 	struct bytes_out out; /* for all but states */
 	json_t *answer;
-	char deed[160];	 /* "moves db to b"; "": not worth an event */
-	int is_repeated; /* an earlier part of it is in the log */
-	int is_partial;	 /* more is to be written, by the same request */
+	char deed[160];	   /* "moves db to b"; "": not worth an event */
+	int is_repeated;   /* an earlier part of it is in the log */
+	int trusts_mirror; /* it needs no write if it changes nothing */
+	int is_partial;	   /* more is to be written, by the same request */
 	struct err err;
 };
 
@@ -304,7 +305,7 @@ struct change_op {
 void turn_request(struct rpc_call *call, const struct change_op *op);
 
 /* S11: take the request for the admin's word that nothing is left on `nodes`, and note that in the deed and the answer.
- * RC_STATE if it names the leftovers that he has seen, and there are more. A revoked copy counts only `with_revoked`. */
+ * RC_STATE if it names the stamp that he has seen, and more was left since. A revoked copy counts only `with_revoked`. */
 int leftovers_forget(struct change *change, int nodes, int with_revoked);
 
 /* ---- the ops ---- */

@@ -280,6 +280,22 @@ uint16_t turn_waiting(void)
 	return nodes;
 }
 
+/* S11: the admin's word names the stamp that he has seen. So it covers nothing that was left later, not on the same node either. */
+static void left_stamp_renew(unsigned p)
+{
+	const struct package_state *before = &packaged.world.states[p];
+	struct package_state *state = &change.world.states[p];
+	/* A copy by hand may add to what its node had left before. */
+	int is_new = turn.actions[p] == TURN_FORGET && turn.facts[p].has_leftovers &&
+		     turn.facts[p].is_by_hand;
+
+	FOR_EACH_NAMED_NODE (n)
+		is_new |= state->copies[n].has_leftovers > before->copies[n].has_leftovers ||
+			  state->copies[n].is_revoked > before->copies[n].is_revoked;
+	if (is_new)
+		state->left_stamp = (uint32_t)packaged.version;
+}
+
 static void turn_take(void)
 {
 	static struct plan plan;
@@ -316,6 +332,8 @@ static void turn_take(void)
 		base_loss_fact(p, &turn.facts[p]);
 	}
 	plan_turn(&change.world, &turn, &plan);
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		left_stamp_renew(p);
 	overdue_watch(&plan);
 	/* An action needs a write of its own even if the log seems to say so already: the mirror may be stale. */
 	must_write = actions_prepare() || packaged.modes[self] != mode;
@@ -395,9 +413,16 @@ static int request_has_landed(void)
 	return 1;
 }
 
-static int has_to_write(void)
+static int changes_log(void)
 {
 	return change.out.at > page + RECEIPT_BYTES && !member_is_true(change.request, "preview");
+}
+
+/* S1: a node that was just cut off has a lease, and a stale mirror. So a request that changes nothing writes its receipts. */
+static int has_to_write(void)
+{
+	return changes_log() ||
+	       !(change.trusts_mirror || member_is_true(change.request, "preview"));
 }
 
 static void request_take(void)
@@ -421,7 +446,7 @@ static void request_take(void)
 	}
 	look_steps(&change.world, 0, change.answer);
 	change.is_partial |= !mirror_states_out(&change.out, &change.world);
-	if (!requests->answer && change.deed[0] && has_to_write())
+	if (!requests->answer && change.deed[0] && changes_log())
 		packaged_tell(DAEMON_INFO,
 			      json_pack("{s:s, s:s}", "op", op->name, "by",
 					member_text(change.request, "by")),

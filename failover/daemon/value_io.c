@@ -284,6 +284,9 @@ int value_work_out(struct change *change)
 		return node;
 	if (request_check(name, given, &change->err))
 		return change->err.rc;
+	/* Monitors repeat such a value all the time. */
+	change->trusts_mirror = (unsigned)node == packaged.self &&
+				!member_is_true(change->request, "forever");
 	/* An older one must not land after it. */
 	if ((unsigned)node == packaged.self && json_object_get(deferred, name) &&
 	    !member_is_true(change->request, "preview"))

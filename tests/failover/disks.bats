@@ -1045,7 +1045,7 @@ guest_add() {
 	guest_add
 	run -1 on b holdfast package stop db
 	eventually db_says b '.nodes[0].revoked'
-	nodes ask b package-set '"name":"db","enabled":true,"nodes":["a"],"left":[]' | grep 'on a meanwhile'
+	nodes ask b package-set '"name":"db","enabled":true,"nodes":["a"],"left_stamp":0' | grep 'on a meanwhile'
 	db_says b '.nodes[0].revoked'
 	run -0 on b cmmodpkg -e -n a db
 	[[ $output == *'This command is your word'* ]]

@@ -96,7 +96,7 @@ void *allocated(void *memory)
 int mirror_find(const char *name, struct err *err)
 {
 	(void)name, (void)err;
-	return 0;
+	return packaged.world.packages[0] ? 0 : RC_CONFIG;
 }
 
 void mirror_receipt_out(struct bytes_out *out, enum receipt which, uint64_t number)
@@ -455,6 +455,62 @@ static void only_the_report_that_the_log_has_taken_is_forgotten(void **state)
 	machine_act(0, TURN_FORGET, "");
 	assert_false(db->has_keeper);
 	packaged.rest_until = (mono_t){ 0 };
+}
+
+static void settle_with(int is_current, int is_quorate)
+{
+	packaged.is_current = is_current;
+	packaged.world.is_quorate = is_quorate;
+	packaged.has_changed = 1;
+	machine_settle();
+}
+
+/* S5: an old log may lack the lost copy, and so seem to prove all. */
+static void proofs_come_only_from_a_log_with_quorum_that_has_the_copy(void **state)
+{
+	struct copy *copy = &packaged.world.states[0].copies[1];
+
+	(void)state;
+	copy_runs();
+	settle_with(1, 1);
+	copy->state = COPY_STARTING;
+	settle_with(0, 1);
+	settle_with(1, 0);
+	assert_int_equal(db->order.proven, 0);
+	settle_with(1, 1);
+	assert_int_equal(db->order.proven, PROVEN_ALL);
+	copy->state = COPY_HALTED;
+}
+
+/* S11 */
+static void a_package_that_cannot_be_read_has_not_been_removed(void **state)
+{
+	char *text = packaged.texts[0];
+
+	(void)state;
+	halted_copy_put();
+	db->order.is_by_hand = 0;
+	packaged.world.packages[0] = NULL;
+	settle_with(1, 1);
+	assert_true(db->has_keeper);
+	packaged.texts[0] = NULL;
+	settle_with(1, 1);
+	assert_false(db->has_keeper);
+	packaged.texts[0] = text;
+	packaged.world.packages[0] = &package;
+}
+
+/* S11: its keeper may be dead, and its processes alive. */
+static void no_start_takes_the_files_of_a_copy_that_has_not_halted(void **state)
+{
+	struct err err;
+
+	(void)state;
+	halted_copy_put();
+	report_put(COPY_RUNNING);
+	assert_int_equal(keeper_start("db", "package_name db\n", &db->order, &err), RC_STATE);
+	halted_copy_put();
+	machine_act(0, TURN_FORGET, "");
 }
 
 /* It has the lock before it writes its first report. */
@@ -993,6 +1049,9 @@ int main(void)
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
 		cmocka_unit_test(a_write_that_another_has_overtaken_is_not_acted_on),
 		cmocka_unit_test(only_the_report_that_the_log_has_taken_is_forgotten),
+		cmocka_unit_test(proofs_come_only_from_a_log_with_quorum_that_has_the_copy),
+		cmocka_unit_test(a_package_that_cannot_be_read_has_not_been_removed),
+		cmocka_unit_test(no_start_takes_the_files_of_a_copy_that_has_not_halted),
 		cmocka_unit_test(the_files_of_a_start_that_has_begun_are_not_forgotten),
 		cmocka_unit_test(a_request_takes_effect_once),
 		cmocka_unit_test(the_rest_of_a_write_may_be_committed_in_the_next_view),

@@ -15,13 +15,30 @@ db_is_brittle() {
 	on a holdfast package add db --node a --node b --set priority=20 --set "external_script=$PWD/script" -- sleep 901
 }
 
-@test "a start that was typed before a stop has failed is no word on its leftovers; the next one says that it is" {
-	db_is_brittle
+# The start of db is typed, and waits for the file `go`.
+start_waits() {
 	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || { touch $PWD/began; until [ -e $PWD/go ]; do sleep 0.1; done; }" |
 		install /dev/stdin slow
 	on a holdfast package add before --set auto_run=no --set "external_script=$PWD/slow" -- sleep 902
 	on b holdfast package start -n b before db &>said 3>&- &
 	eventually test -e began
+}
+
+@test "a start is no word on a second failed stop on the same node" {
+	db_is_brittle
+	run ! on a holdfast package stop db
+	start_waits
+	on a holdfast package start -n a db
+	run ! on a holdfast package stop db
+	touch go
+	wait $! || true
+	grep 'package db: may have left something on a meanwhile' said
+	db_says a '.on == []'
+}
+
+@test "a start that was typed before a stop has failed is no word on its leftovers; the next one says that it is" {
+	db_is_brittle
+	start_waits
 	on a pkill -KILL -xf 'sleep 901'
 	eventually db_says a '.nodes[0].leftovers'
 	touch go
