@@ -179,6 +179,7 @@ static void files_read(struct story *story, const struct cluster_file *file)
 static const char *words_boot(const struct story *story, const json_t *words)
 {
 	const char *boot = STORY_NO_BOOT, *text = member_text(words, "text"), *key;
+	int64_t nearest_ms = INT64_MAX;
 	const json_t *fact;
 
 	json_object_foreach (story->known, key, fact) {
@@ -191,7 +192,11 @@ static const char *words_boot(const struct story *story, const json_t *words)
 		    llabs(member_number(fact, "time_ms") - member_number(words, "time_ms") -
 			  apart_ms) > SAME_BOOT_MS)
 			continue;
-		boot = member_text(fact, "boot");
+		/* The boots of a container share one clock. */
+		if (llabs(apart_ms) < nearest_ms) {
+			nearest_ms = llabs(apart_ms);
+			boot = member_text(fact, "boot");
+		}
 		/* Of clusterd's words only those are news that come after its last known event. */
 		if (member_is(words, "event", "words") &&
 		    (apart_ms > 0 || (apart_ms > -SAME_BOOT_MS &&
