@@ -9,7 +9,7 @@
 #include "failover/plan_core_parts.h"
 
 /* $S is the package itself, $N the reason's node. Its `other` is a package ($P), a capacity ($C) or a dependency ($D).
- * $G lists its generic resources, $W its subnets. */
+ * $G lists its generic resources, $W its subnets. $R says that $P runs or is to run, $X why it does not. */
 static const char *const clauses[WHYS] = {
 	[WHY_NONE] = "",
 	[WHY_NOT_LISTED] = "its node list does not allow $N",
@@ -34,7 +34,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_NO_NETWORK] = "a network that it needs is down, or only just back, on $N$W",
 	[WHY_NO_VALUE] = "a generic resource that it needs is not up on $N$G",
 	[WHY_NEEDS_UNKNOWN] = "it needs $D, and there is no such package",
-	[WHY_NEEDS] = "it needs $P, which can run nowhere",
+	[WHY_NEEDS] = "it needs $P, which $X",
 	[WHY_NEEDS_HERE] = "it needs $P, which $R on $N",
 	[WHY_NEEDS_PROMOTED] = "it needs $P promoted, and no copy can be",
 	[WHY_NEEDS_PROMOTED_HERE] = "it follows the promoted copy of $P, on $N",
@@ -125,6 +125,9 @@ static const char *word_of(const struct plan_world *world, unsigned package,
 		return criteria_list(world->packages[package], text);
 	case 'W':
 		return subnets_list(world->packages[package], text);
+	case 'X':
+		return world->states[reason.other].is_halted ? "the admin has halted"
+							     : "can run nowhere";
 	case 'D':
 		return world->packages[package]->dependencies[reason.other].package;
 	default:

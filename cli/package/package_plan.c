@@ -54,9 +54,9 @@ static int plan(struct admin *admin)
 	answer = packages_pages("package-plan", fields, "steps", &admin->err);
 	if (!answer)
 		return admin->err.rc;
-	steps_tell(admin, answer);
 	if (nodes[0])
 		quorum_warn(admin);
+	steps_tell(admin, answer);
 	json_decref(answer);
 	return 0;
 }

@@ -112,7 +112,12 @@ static int resource_validate(const struct resource *resource)
 	}
 	if (pid > 0)
 		waitpid(pid, &status, 0);
-	if (WIFSIGNALED(status))
+	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM)
+		fprintf(stderr, "%s %s: its validation has not finished in %d s; see whether %s\n",
+			kind, resource->name, VALIDATE_SECONDS,
+			resource->kind == RESOURCE_UNIT ? "systemd answers"
+							: "it waits for a disk or a server");
+	else if (WIFSIGNALED(status))
 		fprintf(stderr, "%s %s: its validation has not finished: %s\n", kind,
 			resource->name, launch_end_words(status));
 	return status != 0;

@@ -304,8 +304,8 @@ static int service_stop(const struct keeper *keeper, const struct resource *reso
 		keeper_say("%s: %s; a repeated stop would signal again", path, strerror(errno));
 	group_signal(group, SIGCONT);
 	if (!program_await_end(group, 0, mono_add_ms(clock_now(), resource->halt_ms)))
-		keeper_say("service %s: still there %u ms after SIGTERM", resource->name,
-			   resource->halt_ms);
+		keeper_say("service %s: still there %u ms after SIGTERM, so it is killed",
+			   resource->name, resource->halt_ms);
 	return 0;
 }
 

@@ -50,6 +50,7 @@ export -f nodes a b
 	  a holdfast explain      # with --html >story.html a timeline
 	  man holdfast-cluster
 	Their watchdogs are simulated, so holdfast watchdog query and test find fault with them.
+	They have no systemd, so no package can have a unit.
 END
 status=0
 bash --rcfile "$dir/bashrc" || status=$?

@@ -167,6 +167,7 @@ nodes room "$here/client.py" postgres "$history" $address $address 10.13.1.{1,2}
 clients=$!
 recovers
 
+echo "Each line: a failure, its node, its least length, and what became of db. Some last until db has moved."
 for failure in "${failures[@]}"; do
 	victim=$holder lasts_ms=1000 began=$SECONDS
 	if [ -n "$is_random" ]; then
