@@ -253,6 +253,11 @@ gap_open() {
 	on a holdfast package remove -y ring
 }
 
+@test "the commands for Postfix in keeper.md work" {
+	on a sh -ec "$(sed -n '/^For Postfix name/,/daemon-reload/s/^    //p' "$BATS_TEST_DIRNAME/../../docs/keeper.md")"
+	on a test -L /etc/systemd/system-generators/postfix-instance-generator
+}
+
 @test "cmdeleteconf leaves no daemon that uses the disks" {
 	on a cmhaltnode b
 	run -0 on a cmhaltnode -f
