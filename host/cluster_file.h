@@ -71,7 +71,7 @@ int cluster_file_void(struct err *err);
 /* Make this node forget its cluster. The cluster key stays. */
 int cluster_file_remove(struct err *err);
 
-/* Give a file, after any cluster_file_load(), another text; only in memory. After an error it must be loaded again. */
+/* Give a file that has its `path` another text; only in memory. After an error it must be loaded again. */
 int cluster_file_take(struct cluster_file *file, const char *text, size_t bytes, struct err *err);
 
 /* Was the applied file replaced, written or removed since the last call with this `seen`? */

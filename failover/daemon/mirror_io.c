@@ -7,6 +7,7 @@
  */
 #include <sys/param.h>
 
+#include "cluster/client/clusterd_client_io.h"
 #include "failover/client/copy_text_io.h"
 #include "failover/daemon/packaged.h"
 
@@ -316,7 +317,7 @@ static int conf_load(struct err *err)
 {
 	static struct cluster_file *in_force;
 	struct cluster_file *file = allocated(malloc(sizeof *file));
-	const int rc = cluster_file_load(file, CLUSTER_FILE_APPLIED, err);
+	const int rc = clusterd_file_load(file, err);
 
 	/* packaged needs none of its secrets, and its memory may be swapped out. */
 	explicit_bzero(file->text, sizeof file->text);

@@ -25,8 +25,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "host/clock.h"
-#include "host/cluster_file.h"
 #include "host/confine.h"
 #include "host/trust.h"
 
@@ -75,7 +75,7 @@ static int files_read(const char *text, struct err *err)
 	const int rc = package_read(&package, "package", text ? text : "", text ? strlen(text) : 0,
 				    err);
 
-	if (rc || cluster_file_load(&file, CLUSTER_FILE_APPLIED, err))
+	if (rc || clusterd_file_load(&file, err))
 		return err->rc;
 	keeper.conf = &file.conf;
 	keeper.self = file.self;
@@ -269,7 +269,10 @@ static int trust(const char *path)
 static int keep(const char *name)
 {
 	static char folder[PATH_MAX], *text;
-	struct keeper_report report = { .state = COPY_HALTED, .failure = FAILURE_START_HERE };
+	/* Nothing has run, so nothing is worth a reset. */
+	struct keeper_report report = { .state = COPY_HALTED,
+					.failure = FAILURE_START_HERE,
+					.is_spared = 1 };
 	struct err err = { 0 };
 	char path[PATH_MAX];
 	int rc;
@@ -284,7 +287,7 @@ static int keep(const char *name)
 	if (rc == 0 && keeper_order_read(name, &keeper.order))
 		rc = err_set(&err, RC_STATE, NULL, "%s: its order cannot be read", folder);
 	/* This node may have got another cluster file since that start. */
-	if (rc == 0 && keeper.order.is_by_hand)
+	if (rc == 0)
 		copy_text_guards_take(text, package.name, &file.conf);
 	if (rc == 0 && keeper_loop(&keeper, &err) == 0)
 		return 0;

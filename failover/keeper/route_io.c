@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "base/conf.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "failover/client/address_io.h"
 #include "failover/keeper/keeper.h"
-#include "host/cluster_file.h"
 #include "host/file.h"
 #include "host/net/floating_io.h"
 
@@ -103,7 +103,7 @@ static int fence_devices_check(const struct floating *it, struct err *err)
 	static struct cluster_file file;
 	static struct conf_reader reader;
 	struct conf_fault fault;
-	int rc = cluster_file_load(&file, CLUSTER_FILE_APPLIED, err);
+	int rc = clusterd_file_load(&file, err);
 
 	conf_reader_init(&reader, file.text, file.bytes);
 	while (!rc && conf_next(&reader, &fault) == 1)

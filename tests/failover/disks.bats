@@ -1047,6 +1047,8 @@ guest_add() {
 	eventually db_says b '.nodes[0].revoked'
 	nodes ask b package-set '"name":"db","enabled":true,"nodes":["a"],"left_stamp":0' | grep 'on a meanwhile'
 	db_says b '.nodes[0].revoked'
+	nodes ask b package-start '"name":"db","enable":true'
+	db_says b '.nodes[0].revoked'
 	run -0 on b cmmodpkg -e -n a db
 	[[ $output == *'This command is your word'* ]]
 }

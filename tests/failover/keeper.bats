@@ -438,6 +438,13 @@ few_inodes() {
 	inside sh -c 'rmdir $0 && mv $0.away $0' "/run/holdfast/packages/$P/process.1"
 }
 
+@test "a keeper that cannot begin costs no node" {
+	mkdir "$T/empty"
+	HOLDFAST_STATE_DIR=$T/empty start "${SLEEPER[@]}" 'node_fail_fast_enabled yes'
+	await 'halted start here*is in no cluster*'
+	inside jq -e .is_spared "/run/holdfast/packages/$P/report"
+}
+
 @test "S8: an ip_route may lead to no arbiter, nor to heartbeats by another link; an unknown host does not pass" {
 	local box=$HOLDFAST_STATE_DIR
 	# checked ROUTE [LINE OF THE CLUSTER FILE]

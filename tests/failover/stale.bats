@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # stale.bats - a node may have a lease and an old log: after a restart on a full disk, or when it was just cut off.
+# Its cluster file may be old too.
 
 # shellcheck disable=SC2154,SC2016 # run sets $output; commands are for another shell
 
@@ -96,6 +97,26 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	eventually on a pgrep -xf 'sleep 901'
 	run -1 on b holdfast package stop -t 5 db
 	[[ $output != *'is halted'* ]]
+}
+
+@test "S5: packaged and a keeper go by the cluster file of clusterd, and not by the one on disk" {
+	local file=$NODES/a/state/cluster.conf
+	truncate -s 1M plain
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s' --set "GUARDED_DISK db $PWD/plain"
+	on a holdfast package add db --node a --set auto_run=no -- sleep 901
+	# A clusterd that stands still does not put the file back.
+	nodes signal STOP a clusterd
+	mv "$file" kept.conf
+	echo garbage >"$file"
+	on a holdfast-keeper --validate <<<$'package_name p\nnode_name a'
+	nodes kill a packaged
+	nodes start a packaged
+	mv kept.conf "$file"
+	nodes signal CONT a clusterd
+	eventually on a holdfast package start --preview db
+	grep -v GUARDED_DISK "$file" | install -m 600 /dev/stdin "$file.old"
+	on a sh -c "mv $file.old $file; holdfast package start db" || eventually on a holdfast package start db
+	eventually on a sh -c "holdfast lock list | grep 'db .*packaged'"
 }
 
 @test "S11: leftovers outlast a restart of clusterd on a full disk" {

@@ -663,6 +663,23 @@ static void nothing_goes_up_on_a_lease_that_has_run_out(void **state)
 	assert_int_equal(ways_up(), 0);
 }
 
+/* S5: the keeper may have its lock before a second order comes. */
+static void the_first_order_tells_that_the_package_is_a_base(void **state)
+{
+	static const char text[] = "package_name web\nnode_name a\ndependency_name d\n"
+				   "dependency_condition db = up\n";
+	static struct package web;
+	struct err err;
+
+	(void)state;
+	assert_int_equal(package_read(&web, "web", text, strlen(text), &err), 0);
+	packaged.world.packages[1] = &web;
+	lease_renew(3600000);
+	machine_act(0, TURN_START, "");
+	packaged.world.packages[1] = NULL;
+	assert_true(db->order.is_base);
+}
+
 static void the_lease_stays_until_the_log_knows_of_a_revoked_copy(void **state)
 {
 	struct turn_fact fact;
@@ -1058,6 +1075,7 @@ int main(void)
 		cmocka_unit_test(the_receipt_of_one_part_ends_no_request),
 		cmocka_unit_test(a_receipt_does_not_stand_for_a_commit),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
+		cmocka_unit_test(the_first_order_tells_that_the_package_is_a_base),
 		cmocka_unit_test(the_lease_stays_until_the_log_knows_of_a_revoked_copy),
 		cmocka_unit_test(the_lease_stays_for_a_copy_whose_order_was_never_read),
 		cmocka_unit_test(nothing_goes_up_on_an_evicted_node),
