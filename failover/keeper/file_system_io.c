@@ -357,11 +357,12 @@ static int point_find(const char *handle, char point[PATH_MAX])
 static int bound_check(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
-	char real[PATH_MAX + 1];
+	char real[PATH_MAX], inside[PATH_MAX + 1];
 
 	if (!options_bind(resource->fs.mount_options) || !realpath(resource->name, real))
 		return 0;
-	return taken_outer_check(keeper, strcat(real, "/"), err);
+	snprintf(inside, sizeof inside, "%s/", real);
+	return taken_outer_check(keeper, inside, err);
 }
 
 /* Another user could swap a folder of his for a link to /etc. So below such a folder the mount goes by the descriptor. */
