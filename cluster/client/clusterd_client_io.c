@@ -14,16 +14,14 @@
 #include "host/clock.h"
 #include "host/file.h"
 #include "host/json.h"
-#include "host/machine.h"
-#include "host/trust.h"
 
 /* A halted node sends no heartbeats, but it answers. */
 enum { UNHEARD_MS = 500 };
 
 const struct rpc_daemon clusterd_daemon = {
 	.name = "clusterd",
-	.socket = "/run/holdfast/clusterd.sock",
-	.variable = "HOLDFAST_CLUSTERD_SOCKET",
+	.socket = CLUSTERD_SOCKET,
+	.variable = CLUSTERD_SOCKET_VARIABLE,
 	.start = "start it: systemctl start clusterd (without a cluster: holdfast cluster create)",
 	.look = "see journalctl -u clusterd",
 };
@@ -47,62 +45,6 @@ static int is_heard(const json_t *status, const json_t *node)
 			return 1;
 	}
 	return member_is(status, "name", member_text(node, "name"));
-}
-
-static const char *memory_path(char path[PATH_MAX])
-{
-	snprintf(path, PATH_MAX, "%s.memory", rpc_daemon_socket(&clusterd_daemon));
-	return path;
-}
-
-struct kept_file {
-	uint32_t bytes;
-	char text[CLUSTER_CONF_BYTES_MAX];
-};
-
-/* clusterd may be writing the text, so it is read twice. Returns whether there is one. */
-static int kept_file_read(struct kept_file kept[2])
-{
-	char path[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES], its[sizeof boot];
-	struct err ignored;
-	const int fd = trust_open(memory_path(path), TRUST_FILE, &ignored);
-	int is_read;
-
-	if (fd < 0)
-		return 0;
-	is_read = machine_boot_text(boot, &ignored) == 0 &&
-		  read(fd, its, sizeof its) == sizeof its && strncmp(boot, its, sizeof boot) == 0;
-	for (int i = 0; i < 2; i++)
-		is_read = is_read &&
-			  pread(fd, &kept[i], sizeof *kept, CLUSTERD_FILE_AT) == sizeof *kept;
-	close(fd);
-	return is_read && kept->bytes && kept->bytes <= sizeof kept->text &&
-	       memcmp(&kept[0], &kept[1], sizeof *kept) == 0;
-}
-
-int clusterd_file_load(struct cluster_file *file, struct err *err)
-{
-	static struct kept_file kept[2];
-	int rc;
-
-	cluster_file_path(file->path, CLUSTER_FILE_APPLIED);
-	rc = kept_file_read(kept) ? cluster_file_take(file, kept->text, kept->bytes, err)
-				  : cluster_file_load(file, CLUSTER_FILE_APPLIED, err);
-	explicit_bzero(kept, sizeof kept);
-	return rc;
-}
-
-int clusterd_lease_read(struct clusterd_lease_times *lease)
-{
-	char path[PATH_MAX];
-	const int fd = open(memory_path(path), O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	int is_read;
-
-	if (fd < 0)
-		return 0;
-	is_read = pread(fd, lease, sizeof *lease, CLUSTERD_LEASE_AT) == sizeof *lease;
-	close(fd);
-	return is_read;
 }
 
 int clusterd_is_silent(const json_t *status, const char *name)

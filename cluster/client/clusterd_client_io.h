@@ -7,7 +7,7 @@
 #ifndef HOLDFAST_CLUSTERD_CLIENT_IO_H
 #define HOLDFAST_CLUSTERD_CLIENT_IO_H
 
-#include "host/cluster_file.h"
+#include "host/cluster_memory.h"
 #include "host/rpc/rpc_client.h"
 
 extern const struct rpc_daemon clusterd_daemon;
@@ -20,22 +20,6 @@ int clusterd_deletion_tell(const char *socket, struct err *err);
 
 /* Was there such a word? It is gone afterwards. */
 int clusterd_deletion_take(const char *socket);
-
-/* Where clusterd's memory, a file beside its socket, has `until` and `stop_by` of the lease; and the length of the cluster file,
- * in 32 bits, with its text behind that. It begins with the boot. That never changes. */
-enum { CLUSTERD_LEASE_AT = 88, CLUSTERD_FILE_AT = 804 };
-
-/* S5: load the cluster file by which clusterd works. The one on disk may have been replaced or removed a moment ago, so that is
- * read only if clusterd has left none in this boot. It asks no daemon. Errors are those of cluster_file_load(). */
-int clusterd_file_load(struct cluster_file *file, struct err *err);
-
-/* As in the progress "lease" of an attach. Under the policy freeze `stop_by` is never. */
-struct clusterd_lease_times {
-	mono_t until, stop_by;
-};
-
-/* S6: the newest lease of this node. It asks no daemon, and does not wait. Returns 0 if no clusterd has run in this boot. */
-int clusterd_lease_read(struct clusterd_lease_times *lease);
 
 /* Does the clusterd of this status hear that node on no network? One that is halted does not listen, and cannot tell. */
 int clusterd_is_silent(const json_t *status, const char *name);

@@ -7,9 +7,9 @@
  */
 #include <sys/param.h>
 
-#include "cluster/client/clusterd_client_io.h"
 #include "failover/client/copy_text_io.h"
 #include "failover/daemon/packaged.h"
+#include "host/cluster_memory.h"
 
 enum {
 	BANK_KEYS = PACKAGE_TEXT_MAX / TABLE_VALUE_MAX,
@@ -361,15 +361,17 @@ static void page_heard(void *context, const json_t *answer, const struct err *er
 {
 	static uint8_t page[TABLE_PAGE_BYTES];
 	struct bytes_in in = table_page_in(answer, page);
+	json_t *facts = json_object_get(answer, "facts");
 	struct table_entry entry;
 
 	(void)context;
 	reading.is_asked = packaged.is_current = 0;
-	/* clusterd executes itself anew for each configuration. */
-	if (!err && (!reading.facts || reading.lacks_conf))
-		conf_follow(json_object_get(answer, "facts"));
+	/* clusterd executes itself anew for each configuration. Before it has a lease, the file on disk is read, and may be another. */
+	if (!err && (!reading.facts || reading.lacks_conf ||
+		     member_number(facts, "since") != member_number(reading.facts, "since")))
+		conf_follow(facts);
 	json_decref(reading.facts);
-	reading.facts = json_incref(json_object_get(answer, "facts"));
+	reading.facts = json_incref(facts);
 	reading.last = member_number(answer, "last");
 	if (err) {
 		packaged.world.is_quorate = 0;

@@ -25,8 +25,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "cluster/client/clusterd_client_io.h"
 #include "host/clock.h"
+#include "host/cluster_memory.h"
 #include "host/confine.h"
 #include "host/trust.h"
 

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "base/conf.h"
-#include "cluster/client/clusterd_client_io.h"
 #include "failover/client/address_io.h"
 #include "failover/keeper/keeper.h"
+#include "host/cluster_memory.h"
 #include "host/file.h"
 #include "host/net/floating_io.h"
 

@@ -16,7 +16,7 @@
 #include "base/timing_cluster.h"
 #include "diskhb/key_io.h"
 #include "host/clock.h"
-#include "host/cluster_file.h"
+#include "host/cluster_memory.h"
 #include "host/file.h"
 #include "host/json.h"
 #include "host/trial.h"
@@ -34,6 +34,7 @@ _Static_assert((int)CLUSTER_GUARDS_MAX <= (int)LOCKD_GUARDS_MAX &&
 static struct cluster_file *applied; /* NULL without --cluster */
 static struct cluster_file *wanted;  /* a later one that awaits the restart; or NULL */
 static struct stat seen;
+static int is_disputed; /* the file on disk is not clusterd's: one of the two is about to change */
 static uv_timer_t again;
 
 /* The caller frees *file, also after an error. */
@@ -44,7 +45,8 @@ static int file_load(struct cluster_file **file, struct err *err)
 	*file = calloc(1, sizeof **file);
 	if (!*file)
 		abort();
-	rc = cluster_file_load(*file, CLUSTER_FILE_APPLIED, err);
+	rc = clusterd_file_load(*file, err);
+	is_disputed = rc == 0 && cluster_file_differs(*file);
 	/* lockd needs none of its secrets. */
 	explicit_bzero((*file)->text, sizeof(*file)->text);
 	if (rc == 0 && (*file)->conf.disks_count == 0)
@@ -238,7 +240,7 @@ static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 	(void)until;
 	if (!applied || lockd->is_stopping || lockd->is_dying)
 		return;
-	if (cluster_file_has_changed(&seen)) {
+	if (cluster_file_has_changed(&seen) || is_disputed) {
 		const struct lock_view *view = &lockd_locks_of(lockd)->core.view;
 
 		/* cmdeleteconf halts the node first. A member's clusterd puts the file back. */
@@ -264,7 +266,7 @@ int lockd_cluster_file_is_new(void)
 {
 	struct stat now = seen;
 
-	return applied && seen.st_size >= 0 && cluster_file_has_changed(&now);
+	return applied && seen.st_size >= 0 && (is_disputed || cluster_file_has_changed(&now));
 }
 
 int lockd_cluster_is_deleted(void)

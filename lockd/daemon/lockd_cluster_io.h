@@ -27,7 +27,7 @@ int lockd_cluster_disks_open(struct lockd *lockd, struct err *err);
  * It judges the files, and tries the installed program in a child: ask again. The log tells what is wrong. 1 without --cluster. */
 int lockd_cluster_heir_would_start(struct lockd *lockd);
 
-/* Has the file changed since lockd looked at it? It looks with each heartbeat. 0 without --cluster. */
+/* Has the file changed since lockd looked at it, or is clusterd yet to take it? It looks with each heartbeat. 0 without --cluster. */
 int lockd_cluster_file_is_new(void);
 
 /* Is the file gone? Then no other lockd follows this one. 0 without --cluster. */

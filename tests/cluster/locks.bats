@@ -436,6 +436,11 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	# As if the lock had been taken after the members were asked.
 	nodes signal STOP a clusterd
 	sed -i "1a GUARDED_DISK db $PWD/more.disk" "$NODES/a/state/cluster.conf"
+	python3 -c 'import struct, sys
+text = open(sys.argv[1], "rb").read()
+with open(sys.argv[2], "r+b") as memory:
+    memory.seek(804)  # CLUSTERD_FILE_AT
+    memory.write(struct.pack("I", len(text)) + text)' "$NODES/a/state/cluster.conf" "$NODES/a/run/clusterd.sock.memory"
 	logged a 'the cluster file names other disks'
 	nodes signal CONT a clusterd
 	ends a db

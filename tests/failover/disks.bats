@@ -1005,6 +1005,23 @@ guest_add() {
 	db_says b '.nodes[0].leftovers and .on == []'
 }
 
+@test "a lockd that restarts on an old cluster file keeps its guard, and costs no node" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
+	local file=$NODES/a/state/cluster.conf
+	db_add
+	runs_on a
+	# A clusterd that stands still does not put the file back.
+	nodes signal STOP a clusterd
+	sed -i /GUARDED_DISK/d "$file"
+	nodes restart a lockd
+	eventually on a sh -c 'holdfast lock status --json | grep -q /dev/shared/db'
+	nodes signal CONT a clusterd
+	eventually grep -q GUARDED_DISK "$file"
+	eventually on a holdfast package move db b
+	run ! grep -E 'was ejected|names other disks' "$NODES/log"
+	nothing_is_lost b
+}
+
 @test "S1: a disk that has not answered cannot be taken from anything" {
 	cluster 2 --packages --watchdog none --set 'MEMBER_TIMEOUT 5s' --set "GUARDED_DISK db $PWD/missing"
 	run revoke_ask

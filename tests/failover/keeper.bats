@@ -445,6 +445,12 @@ few_inodes() {
 	inside jq -e .is_spared "/run/holdfast/packages/$P/report"
 }
 
+@test "S5: a copy takes the lock of the guarded disks with which it was started, whatever the cluster file says" {
+	start "${SLEEPER[@]}" '# Its guarded disks:' "#$T/disk"
+	await 'starting*lockd*'
+	is_gone '/bin/sleep 1001'
+}
+
 @test "S8: an ip_route may lead to no arbiter, nor to heartbeats by another link; an unknown host does not pass" {
 	local box=$HOLDFAST_STATE_DIR
 	# checked ROUTE [LINE OF THE CLUSTER FILE]
