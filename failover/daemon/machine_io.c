@@ -468,10 +468,14 @@ void machine_kill(struct local *local)
 /* The keeper gets three quarters of the time. Then it is killed with all that it runs, and its successor clears up. */
 static void local_end(struct local *local)
 {
-	const int64_t stop_ms = packaged.world.conf->stop_ms;
+	int64_t stop_ms = packaged.world.conf->stop_ms;
 	struct keeper_order order = local->order;
 	struct err err;
 
+	/* The lease may be from before STOP_TIMEOUT was raised. */
+	if (mono_before(lease.until, lease.stop_by) &&
+	    mono_before(lease.stop_by, mono_add_ms(lease.until, stop_ms)))
+		stop_ms = mono_diff_ms(lease.until, lease.stop_by);
 	if (mono_is_never(order.stop_by)) {
 		order.wanted = COPY_HALTED;
 		order.stop_by = mono_add_ms(

@@ -825,6 +825,23 @@ static void a_late_stop_has_only_the_time_that_the_lease_leaves(void **state)
 	assert_true(mono_before(db->order.stop_by, stop_by));
 }
 
+static void a_longer_stop_timeout_does_not_shorten_the_stop_under_an_old_lease(void **state)
+{
+	const mono_t until = clock_now(), stop_by = mono_add_ms(until, conf.stop_ms / 8);
+	json_t *progress = json_pack("{s:s, s:I, s:I}", "progress", "lease", "until_ns",
+				     (json_int_t)until.ns, "stop_by_ns", (json_int_t)stop_by.ns);
+
+	(void)state;
+	copy_runs();
+	machine_lease_heard(progress);
+	json_decref(progress);
+	ahead_ms = AGAIN_MS;
+	machine_settle();
+	ahead_ms = 0;
+	assert_in_range(mono_diff_ms(until, db->order.stop_by), conf.stop_ms / 16,
+			conf.stop_ms / 9);
+}
+
 static void nothing_starts_with_an_old_cluster_file(void **state)
 {
 	(void)state;
@@ -1083,6 +1100,8 @@ int main(void)
 		cmocka_unit_test(the_order_at_the_end_of_the_lease_is_repeated_until_it_is_written),
 		cmocka_unit_test(a_newer_lease_in_the_memory_of_clusterd_ends_too),
 		cmocka_unit_test(a_late_stop_has_only_the_time_that_the_lease_leaves),
+		cmocka_unit_test(
+			a_longer_stop_timeout_does_not_shorten_the_stop_under_an_old_lease),
 		cmocka_unit_test(nothing_starts_with_an_old_cluster_file),
 		cmocka_unit_test(nothing_starts_by_a_turn_from_before_a_claim),
 		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
