@@ -119,6 +119,21 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	eventually on a sh -c "holdfast lock list | grep 'db .*packaged'"
 }
 
+@test "an address waits for a clusterd that is away for less than its lease" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 30s'
+	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || { touch $PWD/began; until [ -e $PWD/go ]; do sleep 0.1; done; }" |
+		install /dev/stdin slow
+	on a holdfast package add db --node a --set auto_run=no --set node_fail_fast_enabled=yes --address 10.13.1.150 \
+		--set "external_pre_script=$PWD/slow" -- sleep 901
+	nodes ask a package-start '"name":"db"'
+	eventually test -e began
+	nodes signal STOP a clusterd
+	touch go
+	sleep 17 # longer than CLUSTERD_PATIENCE_MS
+	nodes signal CONT a clusterd
+	logged a 'package db runs on a'
+}
+
 @test "S11: leftovers outlast a restart of clusterd on a full disk" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 6s'
 	small_disk b
