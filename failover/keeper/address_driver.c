@@ -27,14 +27,17 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 
 static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
+	enum { ROOM_TRIES = 4 };
 	const enum address_life life = keeper->order.is_by_hand ? ADDRESS_LASTING : ADDRESS_LEASED;
 	int rc;
 
 	if (added_forget(resource->name, err))
 		return err->rc;
 	rc = address_start(resource, life, err);
-	/* Its record needs room in /run. */
-	if (rc == RC_INTERNAL && keeper_room_make(keeper->package->name))
+	/* Its record needs room in /run. Another address may take that first. */
+	for (int tries = 0;
+	     tries < ROOM_TRIES && rc == RC_INTERNAL && keeper_room_make(keeper->package->name);
+	     tries++)
 		rc = address_start(resource, life, err);
 	return rc;
 }
