@@ -161,8 +161,9 @@ static int start(struct change *change)
 			       "package %s: runs on %s already", name_of(change),
 			       first_of(running));
 	/* The copies that were not named stay down, as after a stop of each. */
-	if (state->is_halted && enables && change->world.packages[change->p]->copies > 1)
-		FOR_EACH_NODE_OF (n, ALL_NODES)
+	if ((state->is_halted || !state->is_enabled) && enables &&
+	    change->world.packages[change->p]->copies > 1)
+		FOR_EACH_NODE_OF (n, ALL_NODES & ~running)
 			state->copies[n].is_halted = change->world.conf->nodes[n].name != NULL;
 	state->is_halted = 0;
 	state->is_enabled |= enables;

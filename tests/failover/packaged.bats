@@ -83,8 +83,10 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 }
 
 @test "a start on one node leaves the other copies of a stopped package down" {
-	on a holdfast package add m --set package_type=multi_node -- sleep 900
+	on a holdfast package add m --set package_type=multi_node --set auto_run=no -- sleep 900
 	added=(m)
+	on a holdfast package start -n a m
+	package_is a m '.settled and .on == ["a"]'
 	on a holdfast package stop m
 	on a holdfast package start -n b m
 	package_is b m '.settled and .on == ["b"]'
