@@ -234,11 +234,10 @@ static int is_refusal(int rc)
 	return rc == RC_CONFIG || rc == RC_INTERNAL || rc == RC_PRIVILEGE;
 }
 
-/* A clusterd that is away for less than its lease is no failure. That might cost the node. */
-static mono_t patience_end(void)
+mono_t address_patience_end(int64_t least_ms)
 {
 	enum { NOTICED_MS = 1000 }; /* until packaged has told of the end of the lease */
-	const mono_t least = mono_add_ms(clock_now(), CLUSTERD_PATIENCE_MS);
+	const mono_t least = mono_add_ms(clock_now(), least_ms);
 	struct clusterd_lease_times lease;
 
 	if (clusterd_lease_read(&lease) && mono_before(least, mono_add_ms(lease.until, NOTICED_MS)))
@@ -249,7 +248,7 @@ static mono_t patience_end(void)
 /* clusterd may be restarting, or between two leases. */
 static int renewal_set(const struct floating *it, int is_wanted, struct err *err)
 {
-	const mono_t deadline = patience_end();
+	const mono_t deadline = address_patience_end(CLUSTERD_PATIENCE_MS);
 	int rc;
 
 	do {

@@ -8,6 +8,7 @@
 #ifndef HOLDFAST_ADDRESS_IO_H
 #define HOLDFAST_ADDRESS_IO_H
 
+#include "base/mono.h"
 #include "failover/package_wire.h"
 
 enum address_life {
@@ -49,5 +50,9 @@ int address_interface_disable(const char *interface, int is_disabled, struct err
 /* Fill *it with its subnet on this machine, and with its ip_route lines. 0, RC_CONFIG or RC_INTERNAL. */
 struct floating;
 int address_describe(const struct resource *resource, struct floating *it, struct err *err);
+
+/* Until when to wait for clusterd or for a renewal: `least_ms`, or to the end of the present lease.
+ * What is away for less than that is no failure, which might cost the node. */
+mono_t address_patience_end(int64_t least_ms);
 
 #endif

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/timing_cluster.h"
 #include "failover/keeper/keeper_core_parts.h"
 
 enum { VANISHED_MAX = 3, ROUGH_MAX_MS = 10000, LAPSES_MAX = 10, LAPSE_PAUSE_MS = 1000 };
@@ -175,6 +176,9 @@ static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum 
 							       : keep_after(core, KEEP_KILL_MS);
 	if (call == CALL_START && (kind == RESOURCE_VOLUMES || kind == RESOURCE_FILE_SYSTEM))
 		return MONO_NEVER;
+	/* An address waits for clusterd while the lease holds, and ends that wait itself. */
+	if (kind == RESOURCE_ADDRESS && call != CALL_CHECK && call != CALL_KILL)
+		return keep_after(core, KEEP_DEVICE_MS + timing_lease_ms(TIMING_MEMBER_MAX_MS));
 	if (kind_is_device(kind))
 		return keep_after(core, KEEP_DEVICE_MS);
 	resource = keep_resource(core, item);

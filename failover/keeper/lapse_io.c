@@ -20,8 +20,9 @@ static int is_lapse(const struct keeper *keeper, unsigned missing)
 	static unsigned broken;
 	static mono_t until; /* 0: no other is missing */
 
-	if (!until.ns)
-		until = mono_add_ms(clock_now(), timing_lease_ms(keeper->conf->member_ms));
+	/* MEMBER_TIMEOUT may have been raised since the keeper has read it. */
+	if (!until.ns && missing > broken)
+		until = address_patience_end(timing_lease_ms(keeper->conf->member_ms));
 	if (missing > broken && mono_before(clock_now(), until))
 		return 1;
 	broken = missing;

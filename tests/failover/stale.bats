@@ -134,6 +134,25 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	logged a 'package db runs on a'
 }
 
+@test "a lapse of an address within a lease that was raised is no failure" {
+	cluster 3 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 2s'
+	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/up ;; stop) rm -f /run/up ;;' \
+		'monitor) [ -e /run/up ] || exit 7; ip -o address | grep -q 10.13.1.150 ;; esac' | install /dev/stdin agent
+	on a holdfast package add db --node a --address 10.13.1.150 --agent "ocf:$PWD/agent" --set agent_monitor_interval=1
+	sed 's/MEMBER_TIMEOUT .*/MEMBER_TIMEOUT 20s/' "$NODES/cluster.conf" | install -m 600 /dev/stdin new.conf
+	on a cmapplyconf -f -C "$PWD/new.conf"
+	for node in a b c; do await $node '.quorate and .timing.member_ms == 20000'; done
+	sleep 4 # until the lease is of a view with the new time
+	nodes pause b
+	nodes pause c
+	eventually on a sh -c '! ip -o address | grep -q 10.13.1.150'
+	sleep 7.5 # longer than the former lease
+	nodes resume b
+	nodes resume c
+	eventually on a sh -c 'ip -o address | grep -q 10.13.1.150'
+	run ! grep 'db has failed' "$NODES/log"
+}
+
 @test "S11: leftovers outlast a restart of clusterd on a full disk" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 6s'
 	small_disk b
