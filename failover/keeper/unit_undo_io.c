@@ -212,8 +212,7 @@ int undo_is_needed(const char *name, struct err *err)
 			err, RC_CONFIG,
 			"set RemainAfterExit=no, and undo its work in a unit with Type=oneshot",
 			"it has RemainAfterExit=yes and a main process, after whose end nobody "
-			"could "
-			"tell whether its stop commands have run");
+			"could tell whether its stop commands have run");
 	if (strstr(shown, "\nRootDirectory=/") || strstr(shown, "\nRootImage=/"))
 		return err_set(
 			err, RC_CONFIG, "call chroot in its commands instead",

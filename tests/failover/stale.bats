@@ -142,7 +142,7 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	sed 's/MEMBER_TIMEOUT .*/MEMBER_TIMEOUT 20s/' "$NODES/cluster.conf" | install -m 600 /dev/stdin new.conf
 	on a cmapplyconf -f -C "$PWD/new.conf"
 	for node in a b c; do await $node '.quorate and .timing.member_ms == 20000'; done
-	sleep 4 # until the lease is of a view with the new time
+	await a '.lease.left_ms > 40000'
 	nodes pause b
 	nodes pause c
 	eventually on a sh -c '! ip -o address | grep -q 10.13.1.150'

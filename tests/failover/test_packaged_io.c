@@ -809,35 +809,35 @@ static void a_newer_lease_in_the_memory_of_clusterd_ends_too(void **state)
 	json_decref(progress);
 }
 
-static void a_late_stop_has_only_the_time_that_the_lease_leaves(void **state)
+/* A copy runs under a lease with these times, and `until` has passed. */
+static void lease_ends(mono_t until, mono_t stop_by)
 {
-	const mono_t stop_by = mono_add_ms(clock_now(), conf.stop_ms / 2);
-	json_t *progress = json_pack("{s:s, s:I}", "progress", "lease", "stop_by_ns",
-				     (json_int_t)stop_by.ns);
+	json_t *progress = json_pack("{s:s, s:I, s:I}", "progress", "lease", "until_ns",
+				     (json_int_t)until.ns, "stop_by_ns", (json_int_t)stop_by.ns);
 
-	(void)state;
 	copy_runs();
 	machine_lease_heard(progress);
 	json_decref(progress);
 	ahead_ms = AGAIN_MS;
 	machine_settle();
 	ahead_ms = 0;
+}
+
+static void a_late_stop_has_only_the_time_that_the_lease_leaves(void **state)
+{
+	const mono_t stop_by = mono_add_ms(clock_now(), conf.stop_ms / 2);
+
+	(void)state;
+	lease_ends((mono_t){ 0 }, stop_by);
 	assert_true(mono_before(db->order.stop_by, stop_by));
 }
 
 static void a_longer_stop_timeout_does_not_shorten_the_stop_under_an_old_lease(void **state)
 {
-	const mono_t until = clock_now(), stop_by = mono_add_ms(until, conf.stop_ms / 8);
-	json_t *progress = json_pack("{s:s, s:I, s:I}", "progress", "lease", "until_ns",
-				     (json_int_t)until.ns, "stop_by_ns", (json_int_t)stop_by.ns);
+	const mono_t until = clock_now();
 
 	(void)state;
-	copy_runs();
-	machine_lease_heard(progress);
-	json_decref(progress);
-	ahead_ms = AGAIN_MS;
-	machine_settle();
-	ahead_ms = 0;
+	lease_ends(until, mono_add_ms(until, conf.stop_ms / 8));
 	assert_in_range(mono_diff_ms(until, db->order.stop_by), conf.stop_ms / 16,
 			conf.stop_ms / 9);
 }
