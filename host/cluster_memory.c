@@ -4,6 +4,7 @@
  */
 #include "host/cluster_memory.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,35 +50,40 @@ static int kept_file_counts(const char *applied)
 		(mono_before(clock_now(), lease.stop_by) && access(applied, F_OK) == 0));
 }
 
-/* clusterd may be writing the text, so it is read twice. Returns whether there is one. */
-static int kept_file_read(struct kept_file kept[2])
+/* Returns 1, or 0 if this boot has no text that root alone could write, or an rc. */
+static int kept_file_read(struct kept_file kept[2], struct err *err)
 {
 	char path[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES], its[sizeof boot];
-	struct err ignored;
-	const int fd = trust_open(memory_path(path), TRUST_FILE, &ignored);
-	int is_read;
+	int fd, is_read;
 
+	if (machine_boot_text(boot, err))
+		return err->rc;
+	fd = trust_open(memory_path(path), TRUST_FILE, err);
+	if (fd < 0 && (err->rc == RC_CONFIG || errno == ENOENT))
+		return err->rc = 0;
 	if (fd < 0)
-		return 0;
-	is_read = machine_boot_text(boot, &ignored) == 0 &&
-		  read(fd, its, sizeof its) == sizeof its && strncmp(boot, its, sizeof boot) == 0;
-	for (int i = 0; i < 2; i++)
-		is_read = is_read &&
-			  pread(fd, &kept[i], sizeof *kept, CLUSTERD_FILE_AT) == sizeof *kept;
+		return err_set(err, RC_INTERNAL, "try again", "%.300s: %s", path, strerror(errno));
+	is_read = read(fd, its, sizeof its) == sizeof its && strncmp(boot, its, sizeof boot) == 0;
+	/* clusterd may be writing the text. It does so at most once before it executes itself anew. */
+	do
+		for (int i = 0; i < 2; i++)
+			is_read = is_read && pread(fd, &kept[i], sizeof *kept, CLUSTERD_FILE_AT) ==
+						     sizeof *kept;
+	while (is_read && memcmp(&kept[0], &kept[1], sizeof *kept) != 0);
 	close(fd);
-	return is_read && kept->bytes && kept->bytes <= sizeof kept->text &&
-	       memcmp(&kept[0], &kept[1], sizeof *kept) == 0;
+	return is_read && kept->bytes && kept->bytes <= sizeof kept->text;
 }
 
 int clusterd_file_load(struct cluster_file *file, struct err *err)
 {
 	static struct kept_file kept[2];
-	int rc;
+	int rc = 0;
 
-	if (kept_file_counts(cluster_file_path(file->path, CLUSTER_FILE_APPLIED)) &&
-	    kept_file_read(kept))
+	if (kept_file_counts(cluster_file_path(file->path, CLUSTER_FILE_APPLIED)))
+		rc = kept_file_read(kept, err);
+	if (rc == 1)
 		rc = cluster_file_take(file, kept->text, kept->bytes, err);
-	else
+	else if (rc == 0)
 		rc = cluster_file_load(file, CLUSTER_FILE_APPLIED, err);
 	explicit_bzero(kept, sizeof kept);
 	return rc;
