@@ -24,7 +24,7 @@ static const struct consequence {
 	[FAILURE_HALT_TIMEOUT] = { .disables = 1, .resets = 1 },
 	[FAILURE_NETWORK] = { .resets = 1 },
 	[FAILURE_VALUE] = { .resets = 1 },
-	[FAILURE_ADDRESS] = { .bars = 1 }, /* any device on the network can cause it */
+	[FAILURE_ADDRESS] = { .bars = 1 }, /* its cause is on the network, or passes */
 	[FAILURE_LOCK] = { .bars = 1 },	   /* the lock disk is the same after a reset */
 };
 
@@ -315,6 +315,8 @@ static enum turn_action stop_claim(struct plan_world *world, const struct turn_f
 	struct copy *copy = &state->copies[step->node];
 	const int is_leaving = world->nodes[step->node].state == NODE_LEAVING;
 	const int has_failed = copy->state == COPY_FAILING;
+	/* The write of an earlier turn may have landed, and its answer not. */
+	const int is_counted = copy->has_reset && copy->failure == copy->lacks;
 
 	copy->state = COPY_HALTING;
 	if (!copy->lacks || has_failed || is_leaving || state->is_halted || copy->is_halted ||
@@ -327,7 +329,8 @@ static enum turn_action stop_claim(struct plan_world *world, const struct turn_f
 	if (!package->node_fails_fast || !matrix[copy->lacks].resets || fact->is_lack_old ||
 	    fact->is_spared)
 		return TURN_STOP;
-	reset_count(copy, fact);
+	if (!is_counted)
+		reset_count(copy, fact);
 	return TURN_GIVE_UP;
 }
 

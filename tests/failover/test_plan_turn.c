@@ -419,8 +419,10 @@ static void a_lost_network_resets_only_if_another_node_has_it(void **state)
 	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
 	fact->is_lack_old = 0;
 	assert_int_equal(report(COPY_RUNNING), TURN_GIVE_UP);
-	/* The second reset bars the node. */
+	assert_int_equal(report(COPY_RUNNING), TURN_GIVE_UP);
 	assert_false(copy_is_barred_by_reset(copy));
+	/* The reset after the next start bars the node. */
+	copy->failure = FAILURE_NONE;
 	assert_int_equal(report(COPY_RUNNING), TURN_GIVE_UP);
 	assert_true(copy_is_barred_by_reset(copy));
 }
