@@ -189,7 +189,8 @@ static int byte_lock(const char *suffix, unsigned byte, mono_t deadline)
 
 int address_lock(const struct resource *resource, struct err *err)
 {
-	const mono_t deadline = mono_add_ms(clock_now(), 2L * CLUSTERD_PATIENCE_MS);
+	const mono_t deadline = mono_add_ms(address_patience_end(CLUSTERD_PATIENCE_MS),
+					    CLUSTERD_PATIENCE_MS);
 	struct ip ip;
 
 	if (ip_read(&ip, resource->name) ||

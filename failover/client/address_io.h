@@ -20,7 +20,7 @@ enum address_life {
 int address_validate(const struct resource *resource, struct err *err);
 
 /* Keep other callers of this function off the address until this process ends. So it and its note (added_io.h) change together.
- * RC_BUSY after 30 s; RC_INTERNAL if there is no such lock. */
+ * RC_BUSY once its holder should have given up on clusterd; RC_INTERNAL if there is no such lock. */
 int address_lock(const struct resource *resource, struct err *err);
 
 /* One that is here already only changes its life. RC_BUSY: another machine has it. */
