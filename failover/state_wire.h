@@ -37,16 +37,16 @@ static inline int copy_is_steady(enum copy_state state)
 /* The rows of the failure matrix (docs/packages.md). */
 enum failure {
 	FAILURE_NONE,
-	FAILURE_SERVICE,    /* a service, agent, unit or disk, after its restarts */
+	FAILURE_SERVICE,    /* a resource that had started, after its restarts */
 	FAILURE_START,	    /* no other node would do better: a script's exit 1 */
-	FAILURE_START_HERE, /* another node may: a script's exit 2, and all other resources */
+	FAILURE_START_HERE, /* another node may: a script's exit 2, and other programs and disks */
 	FAILURE_START_TIMEOUT,
 	FAILURE_HALT,
 	FAILURE_HALT_TIMEOUT,
 	FAILURE_NETWORK,
 	FAILURE_VALUE,
 	FAILURE_DISK,	 /* a guarded disk is out of reach; before the start also the lock disk */
-	FAILURE_ADDRESS, /* another machine answers for it */
+	FAILURE_ADDRESS, /* it does not start: another machine answers for it, or the link is down */
 	FAILURE_LOCK,	 /* it is refused before anything has started */
 	FAILURES,
 };

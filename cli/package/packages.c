@@ -322,7 +322,7 @@ const char *package_failure_words(const json_t *copy)
 		{ "network", "a network was down" },
 		{ "resource", "a generic resource was not up" },
 		{ "disk", "a disk was out of reach" },
-		{ "address", "another machine had its address" },
+		{ "address", "its address could not be added" },
 		{ "lock", "its lock could not be had" },
 	};
 

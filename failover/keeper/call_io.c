@@ -337,8 +337,6 @@ static enum keep_outcome outcome_of(const struct resource *resource, const struc
 		return OUTCOME_NOT_UNDONE;
 	if (is_program(resource) && (rc == RC_UNSUPPORTED || rc == RC_CANCELLED))
 		return rc == RC_CANCELLED ? OUTCOME_HOPELESS : OUTCOME_REFUSED;
-	if (rc == RC_BUSY && resource->kind == RESOURCE_ADDRESS && it->call == CALL_START)
-		return OUTCOME_TAKEN;
 	return rc ? OUTCOME_FAILED : OUTCOME_DONE;
 }
 

@@ -80,8 +80,9 @@ static void call_word(const struct keeper_core *core, unsigned item, char text[K
 
 	if (call == CALL_START && core->run.phase == COPY_STARTING)
 		until = mono_min(until, keep_after(core, core->package->run_ms));
-	if (call == CALL_STOP && keep_kind(core, item) == RESOURCE_FILE_SYSTEM)
-		until = MONO_NEVER; /* see flushes_prolong() */
+	if (keep_kind(core, item) == RESOURCE_ADDRESS ||
+	    (call == CALL_STOP && keep_kind(core, item) == RESOURCE_FILE_SYSTEM))
+		until = MONO_NEVER; /* see keep_awaits_address() and flushes_prolong() */
 	if (!mono_is_never(until))
 		snprintf(limit, sizeof limit, ", for %lld s at most",
 			 ((long long)mono_diff_ms(core->now, until) + 999) / 1000);
@@ -177,7 +178,7 @@ static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum 
 	if (call == CALL_START && (kind == RESOURCE_VOLUMES || kind == RESOURCE_FILE_SYSTEM))
 		return MONO_NEVER;
 	/* An address waits for clusterd while the lease holds, and ends that wait itself. */
-	if (kind == RESOURCE_ADDRESS && call != CALL_CHECK && call != CALL_KILL)
+	if (kind == RESOURCE_ADDRESS && call != CALL_CHECK)
 		return keep_after(core, KEEP_DEVICE_MS + timing_lease_ms(TIMING_MEMBER_MAX_MS));
 	if (kind_is_device(kind))
 		return keep_after(core, KEEP_DEVICE_MS);
@@ -210,6 +211,15 @@ void keep_call(struct keeper_core *core, unsigned item, enum keep_call call)
 	if (!it->may_glance)
 		it->thorough_at = keep_after(core, THOROUGH_MS);
 	keep_act(core, ACT_CALL, item);
+}
+
+int keep_awaits_address(const struct keeper_core *core)
+{
+	for (unsigned i = 1; i <= core->count; i++)
+		if (keep_kind(core, i) == RESOURCE_ADDRESS && core->items[i].call &&
+		    core->items[i].call != CALL_CHECK)
+			return 1;
+	return 0;
 }
 
 void keep_cancel(struct keeper_core *core, unsigned item)
@@ -620,6 +630,8 @@ static void time_charge(struct keeper_core *core, const struct keep_event *event
 {
 	const mono_t until = mono_add_ms(event->now, -event->unseen_ms);
 	const mono_t whole = mono_add_ms(event->now, core->package->halt_ms);
+	const int64_t free_ms = keep_awaits_address(core) ? mono_diff_ms(core->now, event->now)
+							  : event->unseen_ms;
 
 	/* Time is given back if another event has come first, and was charged with it. */
 	if (core->is_counting && (event->unseen_ms || mono_before(core->now, until)))
@@ -629,8 +641,7 @@ static void time_charge(struct keeper_core *core, const struct keep_event *event
 	core->is_counting = 0;
 	/* Several calls may tell of the same time, or of one before the halt. */
 	if (core->run.phase == COPY_HALTING && mono_before(core->run.halt_until, whole))
-		core->run.halt_until = mono_min(mono_add_ms(core->run.halt_until, event->unseen_ms),
-						whole);
+		core->run.halt_until = mono_min(mono_add_ms(core->run.halt_until, free_ms), whole);
 }
 
 void keep_step(struct keeper_core *core, const struct keep_event *event, struct keep_out *out)

@@ -52,10 +52,9 @@ enum keep_outcome {
 	OUTCOME_VANISHED,   /* somebody has killed the child that made the call, or its agent */
 	OUTCOME_NOT_UNDONE, /* a start or a stop has failed, and may have left what no call can end */
 	OUTCOME_UNREACHED, /* a check cannot tell: an agent has missed the daemons, or systemd is busy */
-	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
-	OUTCOME_TAKEN,	   /* a start has failed, for another machine has the address */
-	OUTCOME_LINGERS,   /* a stop has succeeded, and has left processes */
-	OUTCOME_ENDING,	   /* after a stop its monitor says that it still runs */
+	OUTCOME_NOT_BEGUN,   /* the keeper was killed before it let the child begin */
+	OUTCOME_LINGERS = 9, /* a stop has succeeded, and has left processes */
+	OUTCOME_ENDING,	     /* after a stop its monitor says that it still runs */
 	OUTCOMES,
 };
 

@@ -295,6 +295,8 @@ static void halt_time_look(struct keeper_core *core)
 
 	if (keep_is_due(core, core->rough_at)) {
 		keep_roughen(core);
+	} else if (keep_awaits_address(core)) {
+		return;
 	} else if (!core->knows_all) {
 		core->wake = mono_min(core->wake, core->run.halt_until);
 	} else if (keep_is_due(core, core->run.halt_until)) {

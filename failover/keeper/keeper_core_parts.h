@@ -50,6 +50,9 @@ void keep_act(struct keeper_core *core, enum keep_act act, unsigned item);
 void keep_call(struct keeper_core *core, unsigned item, enum keep_call call);
 void keep_cancel(struct keeper_core *core, unsigned item);
 
+/* Is an address being started or stopped? That waits for clusterd and for the network, so no timeout of the package runs. */
+int keep_awaits_address(const struct keeper_core *core);
+
 /* keeper_core_run.c */
 void keep_run_on(struct keeper_core *core);
 void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome outcome,

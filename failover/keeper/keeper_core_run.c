@@ -23,7 +23,7 @@ void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, co
 	core->run.failure = failure;
 	core->run.is_spared = core->order.is_maintained;
 	keep_word(core->run.why, "%s", why);
-	if (failure != FAILURE_SERVICE && failure != FAILURE_NETWORK) {
+	if (failure != FAILURE_SERVICE) {
 		keep_halt_begin(core);
 		return;
 	}
@@ -105,11 +105,7 @@ void keep_fault(struct keeper_core *core, unsigned item, const char *why)
 		return;
 	window_look(core, it);
 	if (it->restarts >= it->restarts_max && it->restarts_max < PACKAGE_INFINITY) {
-		/* A failure of the network may reset the node. */
-		const int is_network = resource->kind == RESOURCE_ADDRESS &&
-				       !core->run.is_attaching;
-
-		keep_fail(core, item, is_network ? FAILURE_NETWORK : FAILURE_SERVICE, why);
+		keep_fail(core, item, FAILURE_SERVICE, why);
 		return;
 	}
 	if (it->restarts++ == 0)
@@ -148,8 +144,7 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 	    keep_kind(core, item) == RESOURCE_ADDRESS)
 		return;
 	it->is_refused |= outcome == OUTCOME_REFUSED || outcome == OUTCOME_HOPELESS;
-	if (outcome == OUTCOME_TAKEN && !it->is_off &&
-	    !(it->has_started && core->order.is_maintained))
+	if (!it->has_started && keep_kind(core, item) == RESOURCE_ADDRESS)
 		keep_fail(core, item, FAILURE_ADDRESS, why);
 	else if (!it->has_started && !it->is_off)
 		keep_fail(core, item,
@@ -277,10 +272,9 @@ static void start_time_look(struct keeper_core *core)
 	const mono_t until = mono_add_ms(keep_after(core, core->package->run_ms),
 					 -core->run.start_spent_ns / MONO_NS_PER_MS);
 	char why[KEEP_TEXT_BYTES] = "its start takes longer than run_script_timeout";
-	int failure = 0;
 
 	/* While it waits for a proof, it says so. That time does not count. */
-	core->is_counting = !*core->doing;
+	core->is_counting = !*core->doing && !keep_awaits_address(core);
 	if (!core->is_counting || !keep_is_due(core, until))
 		return;
 	/* A keeper that has stood still may have yet to hear that the start has ended in time. */
@@ -300,11 +294,8 @@ static void start_time_look(struct keeper_core *core)
 		keep_word(why, "%s has not started within run_script_timeout", KEEP_NAME(core, i));
 		core->items[i].is_refused = kind_is_script(keep_kind(core, i));
 		core->run.has_leftovers |= core->items[i].is_refused;
-		/* Any device on the network can hold an address up. */
-		failure = keep_kind(core, i) == RESOURCE_ADDRESS ? failure ?: FAILURE_ADDRESS
-								 : FAILURE_START_TIMEOUT;
 	}
-	keep_fail(core, 0, failure ?: FAILURE_START_TIMEOUT, why);
+	keep_fail(core, 0, FAILURE_START_TIMEOUT, why);
 }
 
 /* ---- running ---- */

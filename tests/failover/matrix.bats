@@ -75,7 +75,7 @@ address_is_taken() {
 	begin "$1" true : "external_pre_script $PWD/yield" 'ip_subnet 10.13.1.0' 'ip_address 10.13.1.77'
 	runs_on b db
 	package_is b db '.nodes[0].failure == "address"'
-	row 'another machine has its address'
+	row 'an address cannot be added'
 }
 
 resource_fails() {

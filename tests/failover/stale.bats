@@ -124,7 +124,7 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || { touch $PWD/began; until [ -e $PWD/go ]; do sleep 0.1; done; }" |
 		install /dev/stdin slow
 	on a holdfast package add db --node a --set auto_run=no --set node_fail_fast_enabled=yes --address 10.13.1.150 \
-		--set "external_pre_script=$PWD/slow" -- sleep 901
+		--set run_script_timeout=15 --set "external_pre_script=$PWD/slow" -- sleep 901
 	nodes ask a package-start '"name":"db"'
 	eventually test -e began
 	nodes signal STOP a clusterd

@@ -369,11 +369,38 @@ static void some_wait_for_the_address(void **state)
 static void an_address_that_is_held_up_is_no_timeout(void **state)
 {
 	(void)state;
-	begin("run_script_timeout 10\n" ADDRESS, 0, 0);
-	THEN(LOCK(LOCK_HELD), "");
-	THEN(tell(COPY_RUNNING, PROVEN_ALL), "start1");
-	THEN(after(10000), "cancel1 [halting]");
+	begin("run_script_timeout 10\nhalt_script_timeout 10\nexternal_pre_script /p\n" ADDRESS
+		      SCRIPT,
+	      1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(DONE(1), "start2");
+	THEN(after(120000), "");
+	THEN(DONE(2), "start3");
+	THEN(after(9999), "");
+	THEN(DONE(3), "[running]");
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop3 [halting]");
+	THEN(after(4000), "");
+	THEN(DONE(3), "stop2");
+	THEN(after(120000), "");
+	THEN(DONE(2), "stop1");
+	THEN(after(5999), "");
+	assert_int_equal(core.run.halt_failure, FAILURE_NONE);
+	after(1);
+	assert_int_equal(core.run.halt_failure, FAILURE_HALT_TIMEOUT);
+}
+
+/* Neither failure has a reset in the matrix. */
+static void an_address_never_fails_fast(void **state)
+{
+	(void)state;
+	begin(ADDRESS, 0, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	FAILS(1);
 	assert_int_equal(core.run.failure, FAILURE_ADDRESS);
+	running(ADDRESS, 0);
+	THEN(after(10000), "check1");
+	THEN(FAILS(1), "[failing]");
+	assert_true(core.run.failure == FAILURE_SERVICE && !core.run.fails_fast);
 }
 
 static void waiting_for_proof_is_not_timed(void **state)
@@ -1053,6 +1080,7 @@ int main(void)
 		cmocka_unit_test(what_an_attach_finds_does_not_fail_fast),
 		cmocka_unit_test(some_wait_for_the_address),
 		cmocka_unit_test(an_address_that_is_held_up_is_no_timeout),
+		cmocka_unit_test(an_address_never_fails_fast),
 		cmocka_unit_test(waiting_for_proof_is_not_timed),
 		cmocka_unit_test(restarts_count_in_a_window),
 		cmocka_unit_test(a_lost_lock_kills_at_once),
