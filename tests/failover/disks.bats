@@ -1062,6 +1062,7 @@ guest_add() {
 	guest_add
 	run -1 on b holdfast package stop db
 	eventually db_says b '.nodes[0].revoked'
+	nodes ask b packages-allow '"removed":{"a":true}' | grep 'a cannot be removed: package db may have left'
 	nodes ask b package-set '"name":"db","enabled":true,"nodes":["a"],"left_stamp":0' | grep 'on a meanwhile'
 	db_says b '.nodes[0].revoked'
 	nodes ask b package-start '"name":"db","enable":true'

@@ -3,6 +3,7 @@
  * test_packaged_io.c - packaged's turns and keepers, with the test in the place of clusterd and of the keeper.
  *
  * LINK: failover/daemon/turn_io.c failover/daemon/machine_io.c failover/daemon/machine_keepers_io.c failover/daemon/detach_io.c failover/daemon/disk_loss_io.c failover/daemon/base_loss_io.c keeperclient watch rpc pkg:libsodium
+ * LINK: tests/failover/packaged/stand_ins.c
  */
 #include <fcntl.h>
 #include <setjmp.h>
@@ -10,7 +11,6 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/file.h>
-#include <sys/reboot.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,230 +20,12 @@
 #include "cluster/client/clusterd_client_io.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/folder_io.h"
-#include "failover/daemon/packaged.h"
-#include "watchdog/client/watchdog.h"
-
-struct packaged packaged;
+#include "tests/failover/packaged/stand_ins.h"
 
 static char folder[] = "/tmp/holdfast-test-XXXXXX";
 static struct cluster_conf conf = { .member_ms = 600000, .stop_ms = 3600000, .nodes[1].name = "a" };
 static struct package package;
 static struct local *db;
-
-/* The last request. */
-static struct {
-	int rc, parts, workings, was_repeated, commits;
-	uint64_t receipt, receipt_in_log;
-	unsigned landed; /* so many of its receipts */
-} asked;
-
-/* The last "table-put", and the last "attach". */
-static struct {
-	void (*answered)(void *context, const json_t *answer, const struct err *err);
-	void *context;
-} put, attach;
-
-static int64_t ahead_ms; /* what is due within this time is due now */
-static unsigned starts;
-
-/* ---- the rest of packaged ---- */
-
-static int has_left_lease;
-
-int rpc_link_ask(struct rpc_link *link, const char *op, json_t *members,
-		 void (*answered)(void *context, const json_t *answer, const struct err *err),
-		 void *context, struct err *err)
-{
-	(void)link, (void)err;
-	json_decref(members);
-	if (strcmp(op, "table-put") == 0) {
-		put.answered = answered;
-		put.context = context;
-	}
-	if (strcmp(op, "attach") == 0)
-		attach.answered = answered;
-	has_left_lease |= strcmp(op, "detach") == 0;
-	return 0;
-}
-
-int is_due(mono_t when)
-{
-	return mono_reached(mono_add_ms(clock_now(), ahead_ms), when);
-}
-
-void packaged_tell(enum daemon_weight weight, json_t *fields, const char *fmt, ...)
-{
-	(void)weight, (void)fmt;
-	json_decref(fields);
-}
-
-const char *node_name(unsigned node)
-{
-	return conf.nodes[node].name;
-}
-
-int drop_ins_delay(const struct package *it)
-{
-	(void)it;
-	return 0;
-}
-
-void *allocated(void *memory)
-{
-	return memory;
-}
-
-int mirror_find(const char *name, struct err *err)
-{
-	(void)name, (void)err;
-	return packaged.world.packages[0] ? 0 : RC_CONFIG;
-}
-
-void mirror_receipt_out(struct bytes_out *out, enum receipt which, uint64_t number)
-{
-	table_entry_out(out, which, &number, sizeof number);
-	asked.receipt = number;
-}
-
-int mirror_has_receipt(enum receipt which, uint64_t number)
-{
-	return which < asked.landed && number == asked.receipt_in_log;
-}
-
-void rpc_call_ok(struct rpc_call *call, json_t *fields)
-{
-	(void)call;
-	json_decref(fields);
-	asked.rc = 0;
-}
-
-void rpc_call_fail(struct rpc_call *call, const struct err *err)
-{
-	(void)call;
-	asked.rc = err->rc;
-}
-
-int mirror_states_out(struct bytes_out *out, const struct plan_world *next)
-{
-	(void)out, (void)next;
-	return 1;
-}
-
-enum copy_state copy_state_of(unsigned p, unsigned n)
-{
-	return packaged.world.states[p].copies[n].state;
-}
-
-int hands_enter(struct plan_world *world)
-{
-	(void)world;
-	return 1;
-}
-
-static int has_new_claim;
-
-int hands_are_current(void)
-{
-	return !has_new_claim;
-}
-
-int hands_boots_out(struct bytes_out *out, const struct plan_world *world)
-{
-	(void)out, (void)world;
-	return 1;
-}
-
-void hands_fact(unsigned p, struct turn_fact *fact)
-{
-	(void)p, (void)fact;
-}
-
-const char *hands_wait(void)
-{
-	return NULL;
-}
-
-static int take_over_result;
-
-int spares_take_over(void)
-{
-	return take_over_result;
-}
-
-const char *apply_misfit(const struct package *logged)
-{
-	(void)logged;
-	return NULL;
-}
-
-/* It refuses, so that no keeper is started. */
-int alias_start_check(unsigned p, struct err *err)
-{
-	(void)p;
-	starts++;
-	return err_set(err, RC_STATE, NULL, "not in a test");
-}
-
-void look_steps(const struct plan_world *world, size_t from, json_t *answer)
-{
-	(void)world, (void)from, (void)answer;
-}
-
-int value_defer(const json_t *request)
-{
-	(void)request;
-	return 0;
-}
-
-void value_deferred_out(struct change *of)
-{
-	(void)of;
-}
-
-void removed_forget(struct change *of)
-{
-	(void)of;
-}
-
-void values_tidy(struct bytes_out *out)
-{
-	(void)out;
-}
-
-int subnets_are_in_doubt(unsigned p)
-{
-	(void)p;
-	return 0;
-}
-
-int subnets_settle(void)
-{
-	return 1;
-}
-
-int value_fact(const struct package *of, struct turn_fact *fact)
-{
-	(void)of, (void)fact;
-	return 1;
-}
-
-/* ---- the machine, which no test may reset ---- */
-
-int holdfast_watchdog_open(const char *name, uint32_t deadline_ms,
-			   struct holdfast_watchdog **watchdog,
-			   struct holdfast_watchdog_terms *terms)
-{
-	(void)name, (void)deadline_ms, (void)watchdog, (void)terms;
-	return 0;
-}
-
-int reboot(int howto)
-{
-	(void)howto;
-	return -1;
-}
-
-/* ---- tests ---- */
 
 static enum copy_state state_told(void)
 {
@@ -995,6 +777,24 @@ static void a_report_of_leftovers_stays_until_they_are_noted(void **state)
 	assert_false(db->has_keeper);
 }
 
+/* S11: the log shows leftovers on this node before and after. */
+static void a_failed_stop_by_hand_needs_a_new_word(void **state)
+{
+	(void)state;
+	halted_copy_put();
+	keeper_record_put("db", "report", json_pack("{s:i}", "has_leftovers", 1));
+	machine_read("db");
+	packaged.world.states[0] = (struct package_state){ .copies[1].has_leftovers = 1 };
+	packaged.epoch++;
+	packaged.rest_until = (mono_t){ 0 };
+	packaged.has_changed = 1;
+	turn_settle();
+	assert_int_equal(written.left_stamp, packaged.version);
+	packaged.world.states[0] = (struct package_state){ 0 };
+	machine_act(0, TURN_FORGET, "");
+	packaged.rest_until = (mono_t){ 0 };
+}
+
 /* S1 */
 static void a_file_that_cannot_be_read_may_be_another(void **state)
 {
@@ -1107,6 +907,7 @@ int main(void)
 		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
 		cmocka_unit_test(no_copy_is_adopted_beside_cmmodnet),
 		cmocka_unit_test(no_order_overwrites_a_stop_by_hand),
+		cmocka_unit_test(a_failed_stop_by_hand_needs_a_new_word),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 		cmocka_unit_test(the_lease_stays_once_the_node_has_given_up),
 		cmocka_unit_test(a_lost_disk_counts_while_another_node_has_it),
