@@ -321,6 +321,10 @@ static void failures_tell(struct admin *admin, const json_t *package, const json
 			admin_say(admin, "warning",
 				  "warning: %s has failed on %s; see holdfast package log %s", name,
 				  node, name);
+		if (member_is_true(copy, "switching") && !is_up(package, node) &&
+		    json_is_false(
+			    json_object_get(member_named(former, "nodes", node), "switching")))
+			admin_say(admin, "note", "%s may run on %s again.", name, node);
 		if (change_given.lingers && is_up(package, node) && !is_up(former, node))
 			restarts_tell(admin, name, node);
 		if (member_is_true(package, "maintenance") && is_up(package, node))

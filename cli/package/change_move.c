@@ -178,6 +178,37 @@ static int links_check(struct admin *admin, const json_t *survey, const json_t *
 	return 0;
 }
 
+/* A script or an agent may write in its validation, and take long. */
+static int is_quiet_to_validate(const struct package *package)
+{
+	for (unsigned r = 0; package && r < package->resources_count; r++)
+		if (package->resources[r].kind == RESOURCE_PRE_SCRIPT ||
+		    package->resources[r].kind == RESOURCE_SCRIPT ||
+		    package->resources[r].kind == RESOURCE_AGENT)
+			return 0;
+	return package != NULL;
+}
+
+/* A standby may have lost a program or a user since the package was added. Only a clear answer refuses the move. */
+static int target_check(struct admin *admin, const json_t *survey, const json_t *step)
+{
+	const char *name = member_text(step, "package"), *node = member_text(step, "node");
+	json_auto_t *config = NULL;
+	struct err why;
+	nodes_t target;
+
+	if (!member_is(step, "action", "start") ||
+	    !is_quiet_to_validate(public_read(survey, name)) ||
+	    admin_choose(admin, &node, 1, 0, &target) ||
+	    admin_ask(admin, 0, "package-config", json_pack("{s:s}", "name", name), &config) ||
+	    admin_ask(admin, nodes_after(target, 0), "package-validate",
+		      json_pack("{s:s}", "text", member_text(config, "text")), NULL) != RC_CONFIG)
+		return 0;
+	why = admin->err;
+	return ADMIN_FAIL(admin, RC_STATE, "mend that first",
+			  "package %s: cannot move now (on %s, %s)", name, node, why.text);
+}
+
 /* The planner ignores a short absence of disks. But a move that is asked for would stop what cannot start again. */
 static int move_check(struct admin *admin, const json_t *survey, const char *name)
 {
@@ -200,6 +231,7 @@ static int move_check(struct admin *admin, const json_t *survey, const char *nam
 		rc = probe_step(admin, step) ?: links_check(admin, survey, step);
 		if (rc == 0 && member_is_true(package, "locked"))
 			rc = step_check(admin, step);
+		rc = rc ?: target_check(admin, survey, step);
 	}
 	json_decref(answer);
 	return rc;

@@ -152,7 +152,8 @@ static int start(struct change *change)
 {
 	struct package_state *state = &change->world.states[change->p];
 	const int enables = member_is_true(change->request, "enable"), running = running_on(state);
-	int nodes = look_nodes(change->request, "nodes", &change->err);
+	const int named = look_nodes(change->request, "nodes", &change->err);
+	int nodes = named;
 
 	if (nodes < 0 || detached_refuse(change))
 		return change->err.rc;
@@ -178,7 +179,7 @@ static int start(struct change *change)
 	nodes = nodes ?: nodes_choose(change, 0, "can start nowhere");
 	if (nodes < 0 || nodes_ask(change, nodes, "cannot start there"))
 		return change->err.rc;
-	return done(change, "starts", " on ", nodes);
+	return done(change, "starts", " on ", named);
 }
 
 /* S11: the planner stops no dependant that is in maintenance or detached. Its disks would go from under it.

@@ -515,3 +515,20 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	[ "$(starts)" -eq $((before + 1)) ]
 	says 0 'starts package web by hand on a; fenced: nobody; vouched for: b' on b holdfast explain
 }
+
+@test "a move stops nothing if the target has lost the program; a start says that it lifts a bar" {
+	for node in a b; do on $node sh -c 'cp /bin/sleep /run/rest'; done
+	package add rests --node a --node b -- /run/rest 3602
+	pid=$(on a pgrep -x rest)
+	on b rm /run/rest
+	says 1 'cannot move now .on b, .*/run/rest' package move --preview rests b
+	says 1 'cannot move now' on b cmmovepkg rests
+	[ "$(on a pgrep -x rest)" = "$pid" ]
+	on b cp /bin/sleep /run/rest
+	on a kill "$pid"
+	eventually runs rests b
+	says 0 '^rests may run on a again' package start rests
+	says 0 'starts package rests$' on a holdfast explain
+	package stop rests
+	package remove -y rests
+}
