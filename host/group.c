@@ -412,33 +412,77 @@ static int by_number(const void *a, const void *b)
 	return (*one > *other) - (*one < *other);
 }
 
-/* `what`: "cgroup.procs", or "tasks" for the threads. What is past its exit is in neither. */
-static struct members members_read(const char *name, const char *what)
+/* A container may make groups of its own inside NAME/all. Visit those in this folder, the innermost first.
+ * At depth 0 those with our names are left out. Returns 0 if not all could be seen. */
+static int foreign_each(int parent, const char *path, unsigned depth,
+			void (*visit)(int parent, const char *path, void *context), void *context)
 {
-	struct members members = { 0 };
+	const int fd = openat(parent, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *folder = fd < 0 ? NULL : fdopendir(fd);
+	int is_whole = 1;
+
+	if (fd < 0)
+		return errno == ENOENT;
+	if (!folder) {
+		close(fd);
+		return 0;
+	}
+	for (const struct dirent *entry; (entry = readdir(folder));) {
+		if (entry->d_type != DT_DIR || strcmp(entry->d_name, ".") == 0 ||
+		    strcmp(entry->d_name, "..") == 0 || (!depth && group_name_ok(entry->d_name)))
+			continue;
+		is_whole &= depth < DEPTH_MAX &&
+			    foreign_each(fd, entry->d_name, depth + 1, visit, context);
+		visit(fd, entry->d_name, context);
+	}
+	closedir(folder);
+	return is_whole;
+}
+
+struct reading {
+	const char *what;
+	struct members members;
+	size_t room;
+};
+
+static void members_add(int parent, const char *folder, void *context)
+{
+	struct reading *reading = context;
+	struct members *members = &reading->members;
 	char path[GROUP_NAME_BYTES + 32], line[32];
-	size_t room = 0;
 	FILE *file;
 	int fd;
 
-	snprintf(path, sizeof path, "%s/all/%s", name, what);
-	fd = openat(hierarchy, path, O_RDONLY | O_CLOEXEC);
+	snprintf(path, sizeof path, "%s/%s", folder, reading->what);
+	fd = openat(parent, path, O_RDONLY | O_CLOEXEC);
 	file = fd < 0 ? NULL : fdopen(fd, "r");
-	members.is_unread = !file && errno != ENOENT && errno != ENODEV;
+	members->is_unread |= !file && errno != ENOENT && errno != ENODEV;
 	while (file && fgets(line, sizeof line, file)) {
-		if (members.count == room) {
-			room = room ? 2 * room : 64;
-			members.pids = reallocarray(members.pids, room, sizeof *members.pids);
-			if (!members.pids)
+		if (members->count == reading->room) {
+			reading->room = reading->room ? 2 * reading->room : 64;
+			members->pids = reallocarray(members->pids, reading->room, sizeof(pid_t));
+			if (!members->pids)
 				abort();
 		}
-		members.pids[members.count++] = (pid_t)strtol(line, NULL, 10);
+		members->pids[members->count++] = (pid_t)strtol(line, NULL, 10);
 	}
 	if (file)
 		fclose(file);
-	if (members.count)
-		qsort(members.pids, members.count, sizeof *members.pids, by_number);
-	return members;
+}
+
+/* `what`: "cgroup.procs", or "tasks" for the threads. What is past its exit is in neither. */
+static struct members members_read(const char *name, const char *what)
+{
+	struct reading reading = { .what = what };
+	char path[GROUP_NAME_BYTES + 8];
+
+	snprintf(path, sizeof path, "%s/all", name);
+	members_add(hierarchy, path, &reading);
+	if (!foreign_each(hierarchy, path, 0, members_add, &reading))
+		reading.members.is_unread = 1;
+	if (reading.members.count)
+		qsort(reading.members.pids, reading.members.count, sizeof(pid_t), by_number);
+	return reading.members;
 }
 
 static int is_among(const struct members *members, pid_t pid)
@@ -605,6 +649,13 @@ static void unused_remove(const char *name, void *context)
 		group_remove(name);
 }
 
+/* The kernel refuses while it has a process or a group. */
+static void empty_remove(int parent, const char *path, void *context)
+{
+	(void)context;
+	unlinkat(parent, path, AT_REMOVEDIR);
+}
+
 int group_close(const char *name)
 {
 	char path[GROUP_NAME_BYTES + 8];
@@ -613,26 +664,9 @@ int group_close(const char *name)
 	if (unlinkat(hierarchy, path, AT_REMOVEDIR) == 0 || errno == ENOENT)
 		return 1;
 	inner_each(path, unused_remove, NULL);
+	if (group_looks_empty(name))
+		foreign_each(hierarchy, path, 0, empty_remove, NULL);
 	return unlinkat(hierarchy, path, AT_REMOVEDIR) == 0;
-}
-
-/* With the empty groups that the command has made in it. */
-static void unified_remove(int parent, const char *path, unsigned depth)
-{
-	DIR *folder;
-	int fd;
-
-	if (unlinkat(parent, path, AT_REMOVEDIR) == 0 || depth == DEPTH_MAX)
-		return;
-	fd = openat(parent, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	folder = fd < 0 ? NULL : fdopendir(fd);
-	if (!folder)
-		return;
-	for (const struct dirent *entry; (entry = readdir(folder));)
-		if (entry->d_type == DT_DIR && entry->d_name[0] != '.')
-			unified_remove(fd, entry->d_name, depth + 1);
-	closedir(folder);
-	unlinkat(parent, path, AT_REMOVEDIR);
 }
 
 void group_remove(const char *name)
@@ -640,8 +674,11 @@ void group_remove(const char *name)
 	char path[PATH_BYTES];
 
 	group_close(name);
-	if (note_get(name, NOTE_PATH, path, sizeof path) == 0)
-		unified_remove(unified, path, 0);
+	/* With all empty groups in it, whatever their names. */
+	if (note_get(name, NOTE_PATH, path, sizeof path) == 0) {
+		foreign_each(unified, path, 1, empty_remove, NULL);
+		empty_remove(unified, path, NULL);
+	}
 	if (unlinkat(hierarchy, name, AT_REMOVEDIR) == 0)
 		return;
 	/* Processes that are held at their exit keep it; it is nobody's any more. */

@@ -8,7 +8,8 @@
  * The groups are in a hierarchy of Holdfast's own: cgroup version 1, without controllers, named "holdfast".
  * A process is in the group of its parent. Session managers and container engines move processes in
  * the hierarchies that they know, and this one is mounted nowhere: each program opens it for itself. So only root
- * can leave its group, on purpose, and the kernel says when a group is empty.
+ * can leave its group, on purpose, and the kernel says when a group is empty. Groups that a container makes inside count
+ * as part of it.
  *
  * A group of version 2 goes with it where there is one, for one purpose: the kernel kills all that is in it
  * at once, also what forks faster than it could be killed one by one.

@@ -3,6 +3,8 @@
  *
  * test_group.c - a closed control group proves that nothing runs in it, and that nothing will (S11).
  */
+#include <fcntl.h>
+#include <sched.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -10,7 +12,9 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -58,6 +62,49 @@ static void a_group_with_a_process_does_not_close(void **state)
 	assert_false(group_close(name));
 }
 
+/* As a container does, in a namespace whose root is its group. */
+static void inner_groups_enter(void)
+{
+	int context, root;
+
+	if (group_enter(name, 0) || unshare(CLONE_NEWCGROUP))
+		_exit(1);
+	context = fsopen("cgroup", 0);
+	fsconfig(context, FSCONFIG_SET_FLAG, "none", NULL, 0);
+	fsconfig(context, FSCONFIG_SET_STRING, "name", "holdfast", 0);
+	fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0);
+	root = fsmount(context, 0, 0);
+	if (mkdirat(root, "empty", 0700) || mkdirat(root, "a", 0700) ||
+	    mkdirat(root, "a/.b", 0700) ||
+	    write(openat(root, "a/.b/cgroup.procs", O_WRONLY), "0", 1) != 1)
+		_exit(1);
+	raise(SIGSTOP);
+	pause();
+}
+
+static void the_groups_of_a_container_are_part_of_it(void **state)
+{
+	int status, is_seen;
+	pid_t inner;
+
+	(void)state;
+	begin();
+	inner = fork();
+	if (inner == 0)
+		inner_groups_enter();
+	assert_int_equal(waitpid(inner, &status, WUNTRACED), inner);
+	assert_true(WIFSTOPPED(status));
+	is_seen = !group_looks_empty(name) && !group_close(name);
+	/* The lower signal is taken first. */
+	group_signal(name, SIGUSR1);
+	kill(inner, SIGTERM);
+	kill(inner, SIGCONT);
+	assert_true(is_seen);
+	assert_int_equal(waitpid(inner, &status, 0), inner);
+	assert_int_equal(WTERMSIG(status), SIGUSR1);
+	assert_true(group_close(name));
+}
+
 /* A look at its list of processes would miss one that is just arriving. */
 static void nothing_enters_a_closed_group(void **state)
 {
@@ -103,6 +150,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_teardown(a_group_with_a_process_does_not_close, end),
+		cmocka_unit_test_teardown(the_groups_of_a_container_are_part_of_it, end),
 		cmocka_unit_test_teardown(nothing_enters_a_closed_group, end),
 		cmocka_unit_test_teardown(who_was_refused_is_in_no_new_group, end),
 		cmocka_unit_test_teardown(a_group_that_cannot_be_read_does_not_look_empty, end),
