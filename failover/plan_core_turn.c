@@ -307,6 +307,15 @@ static void cycles_claim(const struct plan_world *world, struct turn *turn)
 
 /* ---- steps ---- */
 
+/* Is one of the targets still without a copy? */
+static int has_successor(const struct package_state *state, uint16_t targets)
+{
+	EACH_NODE (n, targets)
+		if (state->copies[n].state == COPY_HALTED)
+			return 1;
+	return 0;
+}
+
 static enum turn_action stop_claim(struct plan_world *world, const struct turn_fact *fact,
 				   const struct plan_step *step, uint16_t targets)
 {
@@ -323,7 +332,7 @@ static enum turn_action stop_claim(struct plan_world *world, const struct turn_f
 	    state->is_maintained || fact->is_baseless)
 		return TURN_STOP;
 	/* A network that is down makes it leave only for another node. So this stop has another cause. */
-	if (copy->lacks == FAILURE_NETWORK && !targets)
+	if (copy->lacks == FAILURE_NETWORK && !has_successor(state, targets))
 		return TURN_STOP;
 	copy->failure = copy->lacks;
 	if (!package->node_fails_fast || !matrix[copy->lacks].resets || fact->is_lack_old ||

@@ -427,6 +427,19 @@ static void a_lost_network_resets_only_if_another_node_has_it(void **state)
 	assert_true(copy_is_barred_by_reset(copy));
 }
 
+static void nor_if_that_has_a_copy_already(void **state)
+{
+	(void)state;
+	package.type = PACKAGE_MULTI_NODE;
+	package.copies = CLUSTER_NODES_MAX;
+	package.node_fails_fast = 1;
+	fact->lacks = FAILURE_NETWORK;
+	flags->copies[B].state = COPY_RUNNING;
+	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+	copy->failures = 1;
+	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+}
+
 static void a_request_outlasts_a_lost_start(void **state)
 {
 	(void)state;
@@ -795,6 +808,7 @@ int main(void)
 		cmocka_unit_test_setup(nor_does_one_that_loses_its_disks_in_each_stop, begin),
 		cmocka_unit_test_setup(nor_does_one_that_fails_fast, begin),
 		cmocka_unit_test_setup(a_lost_network_resets_only_if_another_node_has_it, begin),
+		cmocka_unit_test_setup(nor_if_that_has_a_copy_already, begin),
 		cmocka_unit_test_setup(a_request_outlasts_a_lost_start, begin),
 		cmocka_unit_test_setup(a_wish_for_a_node_that_takes_no_turn_does_not_wait_for_it,
 				       begin),
