@@ -159,6 +159,12 @@ static mono_t script_kill_deadline(const struct keeper_core *core, unsigned item
 	return mono_before(least, most) ? most : least;
 }
 
+/* An address waits for clusterd while the lease holds, and ends that wait itself. */
+static mono_t address_deadline(const struct keeper_core *core)
+{
+	return keep_after(core, KEEP_DEVICE_MS + timing_lease_ms(TIMING_MEMBER_MAX_MS));
+}
+
 /* Scripts, LVM and fsck have only the limits of the whole package. */
 static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call)
 {
@@ -177,9 +183,8 @@ static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum 
 							       : keep_after(core, KEEP_KILL_MS);
 	if (call == CALL_START && (kind == RESOURCE_VOLUMES || kind == RESOURCE_FILE_SYSTEM))
 		return MONO_NEVER;
-	/* An address waits for clusterd while the lease holds, and ends that wait itself. */
 	if (kind == RESOURCE_ADDRESS && call != CALL_CHECK)
-		return keep_after(core, KEEP_DEVICE_MS + timing_lease_ms(TIMING_MEMBER_MAX_MS));
+		return address_deadline(core);
 	if (kind_is_device(kind))
 		return keep_after(core, KEEP_DEVICE_MS);
 	resource = keep_resource(core, item);
@@ -219,7 +224,7 @@ int keep_awaits_address(const struct keeper_core *core)
 		if (keep_kind(core, i) == RESOURCE_ADDRESS && core->items[i].call &&
 		    core->items[i].call != CALL_CHECK)
 			return 1;
-	return 0;
+	return core->clears_added;
 }
 
 void keep_cancel(struct keeper_core *core, unsigned item)
@@ -616,6 +621,22 @@ static void flushes_prolong(struct keeper_core *core, const struct keep_event *e
 					     mono_add_ms(core->asked_at, 10L * KEEP_DEVICE_MS));
 }
 
+/* The clearing of the package first removes what its scripts have added. Its processes get their whole time after that. */
+static void clearing_prolong(struct keeper_core *core, const struct keep_event *event)
+{
+	struct keep_item *it = &core->items[0];
+
+	if (it->call && !core->added_until.ns)
+		core->added_until = address_deadline(core);
+	core->clears_added = event->has_added && it->call && !it->is_cancelled &&
+			     mono_is_never(core->order.stop_by) &&
+			     !mono_reached(core->now, core->added_until);
+	if (!core->clears_added)
+		return;
+	it->until = keep_after(core, 2 * KEEP_KILL_MS);
+	keep_is_due(core, keep_after(core, KEEP_KILL_MS));
+}
+
 /* The timeout of a start that is ahead of its addresses begins when they have come. */
 static void starts_ahead_prolong(struct keeper_core *core)
 {
@@ -675,6 +696,7 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	if (run->phase == COPY_HALTING) {
 		keep_halt_unforked(core, event->unforked_ms);
 		keep_halt_on(core);
+		clearing_prolong(core, event);
 	}
 	for (unsigned i = 0; i <= core->count; i++) {
 		struct keep_item *it = &core->items[i];

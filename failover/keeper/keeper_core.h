@@ -165,6 +165,7 @@ struct keep_event {
 	unsigned char has_processes[KEEP_ITEMS];
 	unsigned char lapses[KEEP_ITEMS]; /* in every event: enum keep_lapse */
 	int has_inner_lock;		  /* in every event: a `lock run` has begun in this copy */
+	int has_added;			  /* in every event: an address of cmmodnet may be left */
 	int is_frozen; /* in every event: there is no lease, and by NO_QUORUM_POLICY no halt follows */
 	unsigned char has_written
 		[KEEP_ITEMS]; /* likewise: the disk that it stops, since the last event */
@@ -208,6 +209,8 @@ struct keeper_core {
 	int is_frozen;	     /* as in the last event */
 	int knows_all;	     /* the event is KEEP_TIME, which follows all results */
 	int is_counting;     /* the time, against run_script_timeout */
+	int clears_added; /* item 0 is removing addresses of cmmodnet; until `added_until` at most */
+	mono_t added_until;
 	mono_t now, wake, again_at, asked_at, asked_until, rough_at, revoke_at;
 	char doing[KEEP_TEXT_BYTES], lock_why[KEEP_TEXT_BYTES], detach_why[KEEP_TEXT_BYTES];
 	char restart_why[KEEP_TEXT_BYTES];

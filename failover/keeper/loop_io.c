@@ -175,11 +175,12 @@ static void needs_update(unsigned item)
 }
 
 /* S5: to take the disks away ends no address that the clearing of the package has missed. */
-static void added_look(const struct keep_event *event)
+static void added_look(struct keep_event *event)
 {
+	event->has_added = added_may_be_left(keeper->package->name);
 	if ((event->kind == KEEP_DONE && !event->item) || core->items[0].rung == RUNG_STUCK)
 		core->needs[0] = program_needs(keeper, NULL) |
-				 (added_may_be_left(keeper->package->name) ? PROVEN_ADDRESSES : 0);
+				 (event->has_added ? PROVEN_ADDRESSES : 0);
 }
 
 static void processes_look(struct keep_event *event)

@@ -134,6 +134,21 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	logged a 'package db runs on a'
 }
 
+@test "so does the removal of an address that a script has left" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 30s'
+	printf '%s\n' '#!/bin/sh' 'case $1 in start) cmmodnet -a -i 10.13.1.150 10.13.1.0 ;;' \
+		"stop) touch $PWD/began; until [ -e $PWD/go ]; do sleep 0.1; done ;; esac" | install /dev/stdin script
+	on a holdfast package add db --node a --node b --set "external_script=$PWD/script" -- sleep 901
+	nodes ask a package-move '"name":"db"'
+	eventually test -e began
+	nodes signal STOP a clusterd
+	touch go
+	sleep 13 # longer than KEEP_KILL_MS
+	nodes signal CONT a clusterd
+	logged b 'package db runs on b'
+	run ! grep -E 'resets itself|did not stop in order' "$NODES/log"
+}
+
 @test "a lapse of an address within a lease that was raised is no failure" {
 	cluster 3 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 2s'
 	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/up ;; stop) rm -f /run/up ;;' \

@@ -389,6 +389,33 @@ static void an_address_that_is_held_up_is_no_timeout(void **state)
 	assert_int_equal(core.run.halt_failure, FAILURE_HALT_TIMEOUT);
 }
 
+static const char *after_with_added(int64_t ms)
+{
+	now = mono_add_ms(now, ms);
+	return step((struct keep_event){ .has_added = 1 });
+}
+
+static void nor_is_an_address_of_cmmodnet(void **state)
+{
+	(void)state;
+	for (int stays = 0; stays < 2; stays++) {
+		int looks = 0;
+
+		running("halt_script_timeout 15\n" SCRIPT, 0);
+		THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+		THEN(step((struct keep_event){ .kind = KEEP_DONE, .item = 1, .has_added = 1 }),
+		     "clear0");
+		while (looks < (stays ? 1000 : 6) && !*after_with_added(10000))
+			looks++;
+		assert_true(stays ? looks > 60 && looks < 1000 : looks == 6);
+		if (stays)
+			continue;
+		THEN(after(10000), "");
+		assert_int_equal(core.run.halt_failure, FAILURE_NONE);
+		assert_non_null(strstr(after(10000), "cancel0"));
+	}
+}
+
 /* Neither failure has a reset in the matrix. */
 static void an_address_never_fails_fast(void **state)
 {
@@ -1080,6 +1107,7 @@ int main(void)
 		cmocka_unit_test(what_an_attach_finds_does_not_fail_fast),
 		cmocka_unit_test(some_wait_for_the_address),
 		cmocka_unit_test(an_address_that_is_held_up_is_no_timeout),
+		cmocka_unit_test(nor_is_an_address_of_cmmodnet),
 		cmocka_unit_test(an_address_never_fails_fast),
 		cmocka_unit_test(waiting_for_proof_is_not_timed),
 		cmocka_unit_test(restarts_count_in_a_window),
