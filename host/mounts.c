@@ -30,6 +30,7 @@
 #include "host/file.h"
 #include "host/fuse.h"
 #include "host/mounted.h"
+#include "host/process.h"
 
 enum {
 	READS_MAX = 4, /* of one mount table */
@@ -272,28 +273,6 @@ static int becomes_readable(int fd, int ms)
 	return poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, ms) == 1;
 }
 
-int mounts_child_ends(pid_t child, int ms)
-{
-	const int fd = pidfd_open(child, 0), is_over = fd >= 0 && becomes_readable(fd, ms);
-
-	if (fd >= 0)
-		close(fd);
-	return is_over;
-}
-
-int mounts_child_wait(pid_t child, int ms)
-{
-	const int is_over = mounts_child_ends(child, ms);
-	int status = 0;
-
-	if (!is_over)
-		kill(child, SIGKILL);
-	/* One that hangs in the kernel is left there. */
-	if (waitpid(child, &status, is_over ? 0 : WNOHANG) != child || !WIFEXITED(status))
-		return -1;
-	return WEXITSTATUS(status);
-}
-
 /* Open a mount, and change to the folder that has its mount point. Returns -1 if the path leads
  * elsewhere: a user may own a folder on it. `self` is /proc/self. The path is walked by hand, because
  * RestrictSUIDSGID= of lockd's unit forbids openat2(). */
@@ -393,7 +372,7 @@ pid_t mounts_late(void)
 /* `child`: what fork() has returned. 0, an errno, or -1 if it is late. ESTALE: the path does not lead to the mount now. */
 static int unmount_await(pid_t child)
 {
-	const int error = child < 0 ? EAGAIN : mounts_child_wait(child, UNMOUNT_MS);
+	const int error = child < 0 ? EAGAIN : process_child_wait(child, UNMOUNT_MS);
 
 	if (error < 0 && late_count < MOUNTS_MAX)
 		late[late_count++] = child;

@@ -59,12 +59,6 @@ long mounts_number_read(int folder, const char *path, const char *name);
 /* Does this file of /proc tell of a descriptor on one of the mounts? `pid` is the process that it stems from. */
 int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo);
 
-/* Does it end within that time? */
-int mounts_child_ends(pid_t child, int ms);
-
-/* Wait for a child for so long; then it is killed. Returns its exit status, -1: none. */
-int mounts_child_wait(pid_t child, int ms);
-
 /* ---- mounts_tied.c ---- */
 
 /* Append the mounts that the kernel would unmount with the busy ones. It takes about 2 s at most. */

@@ -187,7 +187,7 @@ static int has_mapped(const struct mounts *mounts, pid_t pid)
 
 	if (child == 0)
 		_exit((!mounts->only && maps_device(mounts, pid)) || maps_mount(mounts, pid));
-	return child > 0 && mounts_child_wait(child, MAPS_MS) == 1;
+	return child > 0 && process_child_wait(child, MAPS_MS) == 1;
 }
 
 static int uses_openly(const struct mounts *mounts, pid_t pid)
@@ -265,12 +265,12 @@ static int thread_waits_to_open(const struct mounts *mounts, pid_t thread, int i
 	if (child < 0)
 		return 0;
 	for (int ms = 0;
-	     ms < REACTION_MS && stuck_ms < STUCK_MS && !mounts_child_ends(child, LOOK_MS);
+	     ms < REACTION_MS && stuck_ms < STUCK_MS && !process_ends_within(child, LOOK_MS);
 	     ms += LOOK_MS)
 		stuck_ms = process_look(child, &process) == 0 && process.state == 'D'
 				   ? stuck_ms + LOOK_MS
 				   : 0;
-	return mounts_child_wait(child, 0) == 1 || (is_barred && stuck_ms >= STUCK_MS);
+	return process_child_wait(child, 0) == 1 || (is_barred && stuck_ms >= STUCK_MS);
 }
 
 static int waits_to_open(const struct mounts *mounts, pid_t pid, int is_barred)
@@ -367,7 +367,7 @@ static void user_end(const struct ending *ending, pid_t pid, uid_t uid)
 		daemon_log(DAEMON_WARN, "process %d traces %d, and keeps it from ending: killed",
 			   (int)tracer, (int)pid);
 	if (ending->barrier)
-		mounts_child_ends(pid, REACTION_MS);
+		process_ends_within(pid, REACTION_MS);
 }
 
 /* ---- one search for each uid ---- */
@@ -400,7 +400,7 @@ static void searches_await(pid_t barrier, int ms)
 
 	for (size_t i = 0; i < searches_count; i++)
 		if (searches[i].barrier == barrier)
-			mounts_child_ends(searches[i].pid, (int)mono_left_ms(clock_now(), until));
+			process_ends_within(searches[i].pid, (int)mono_left_ms(clock_now(), until));
 }
 
 int mounts_searches_await(void)
@@ -449,7 +449,7 @@ static void search_begin(const struct ending *ending, size_t from, size_t to)
 	}
 	if (child < 0)
 		return;
-	if (mounts_child_ends(child, SEARCH_MS)) {
+	if (process_ends_within(child, SEARCH_MS)) {
 		waitpid(child, NULL, 0);
 		return;
 	}

@@ -6,10 +6,13 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/pidfd.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 /* The fields behind the name in "pid (name) state ppid ...", proc_pid_stat(5). */
@@ -95,4 +98,28 @@ pid_t process_tracers_kill(pid_t pid)
 	}
 	closedir(threads);
 	return last;
+}
+
+int process_ends_within(pid_t child, int ms)
+{
+	const int fd = pidfd_open(child, 0);
+	const int is_over = fd >= 0 &&
+			    poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, ms) == 1;
+
+	if (fd >= 0)
+		close(fd);
+	return is_over;
+}
+
+int process_child_wait(pid_t child, int ms)
+{
+	const int is_over = process_ends_within(child, ms);
+	int status = 0;
+
+	if (!is_over)
+		kill(child, SIGKILL);
+	/* One that hangs in the kernel is left there. */
+	if (waitpid(child, &status, is_over ? 0 : WNOHANG) != child || !WIFEXITED(status))
+		return -1;
+	return WEXITSTATUS(status);
 }

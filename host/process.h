@@ -2,7 +2,8 @@
  *
  * process.h - what the kernel tells of a process, or of one of its threads.
  *
- * Callers: lockd, which must recognise a process although pids are reused; group.c and mounts_users.c.
+ * Callers: lockd, which must recognise a process although pids are reused; group.c, mounts_users.c, and all that
+ * do in a child what may hang in the kernel.
  *
  * Only /proc/PID/stat and status are read: no process can make that wait.
  */
@@ -24,5 +25,11 @@ int process_look(pid_t pid, struct process *process);
 /* A killed process keeps its files while a tracer holds one of its threads at the exit (PTRACE_O_TRACEEXIT), as a suspended
  * strace does. Kill those tracers; only after SIGKILL to the process. Returns the last one's number; 0: there is none. */
 pid_t process_tracers_kill(pid_t pid);
+
+/* Does it end within that time? */
+int process_ends_within(pid_t child, int ms);
+
+/* Wait for a child for so long; then it is killed. Returns its exit status, -1: none. */
+int process_child_wait(pid_t child, int ms);
 
 #endif

@@ -8,11 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/crc32c.h"
@@ -21,6 +17,7 @@
 #include "host/group.h"
 #include "host/json.h"
 #include "host/net/floating_io.h"
+#include "host/process.h"
 
 enum {
 	PROBES = 2, /* so many in a row must stay without an answer */
@@ -450,20 +447,13 @@ static int is_to_address(const struct ip_connection *connection, void *ip)
 static void connections_reset(struct ip *ip)
 {
 	const pid_t pid = fork();
-	struct pollfd end = { .events = POLLIN };
 
 	if (pid == 0) {
 		closefrom(0);
 		_exit(netlink_connections(is_to_address, ip) != 0);
 	}
-	if (pid < 0)
-		return;
-	end.fd = pidfd_open(pid, 0);
-	poll(&end, 1, RESETS_MS);
-	kill(pid, SIGKILL);
-	waitpid(pid, NULL, WNOHANG);
-	if (end.fd >= 0)
-		close(end.fd);
+	if (pid > 0)
+		process_child_wait(pid, RESETS_MS);
 }
 
 int address_stop(const struct resource *resource, struct err *err)

@@ -6,9 +6,7 @@
  * nobody has a path to thaw it by. Either would cost the node (S11).
  */
 #include <glob.h>
-#include <poll.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -19,6 +17,7 @@
 #include "host/clock.h"
 #include "host/mapping.h"
 #include "host/mounted.h"
+#include "host/process.h"
 #include "host/trust.h"
 
 enum { THAW_MS = 500, SUSPENDED_MS = 2000, AGAIN_MS = 20 };
@@ -62,7 +61,6 @@ static void device_thaw(const struct taken *taken)
 static pid_t thaw_fork(const struct taken *taken, int wait_ms)
 {
 	const pid_t pid = fork();
-	struct pollfd end = { .events = POLLIN };
 
 	if (pid < 0)
 		return 0;
@@ -71,9 +69,7 @@ static pid_t thaw_fork(const struct taken *taken, int wait_ms)
 		device_thaw(taken);
 		_exit(0);
 	}
-	end.fd = pidfd_open(pid, 0);
-	poll(&end, 1, wait_ms);
-	close(end.fd);
+	process_ends_within(pid, wait_ms);
 	return waitpid(pid, NULL, WNOHANG) ? 0 : pid;
 }
 

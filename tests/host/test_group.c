@@ -4,7 +4,6 @@
  * test_group.c - a closed control group proves that nothing runs in it, and that nothing will (S11).
  */
 #include <fcntl.h>
-#include <sched.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -62,47 +61,43 @@ static void a_group_with_a_process_does_not_close(void **state)
 	assert_false(group_close(name));
 }
 
-/* As a container does, in a namespace whose root is its group. */
-static void inner_groups_enter(void)
+/* The group as a container sees it, which mounts the hierarchy itself. */
+static int folder_open(void)
 {
-	int context, root;
+	const int context = fsopen("cgroup", 0);
+	char path[GROUP_NAME_BYTES + 8];
 
-	if (group_enter(name, 0) || unshare(CLONE_NEWCGROUP))
-		_exit(1);
-	context = fsopen("cgroup", 0);
 	fsconfig(context, FSCONFIG_SET_FLAG, "none", NULL, 0);
 	fsconfig(context, FSCONFIG_SET_STRING, "name", "holdfast", 0);
 	fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0);
-	root = fsmount(context, 0, 0);
-	if (mkdirat(root, "empty", 0700) || mkdirat(root, "a", 0700) ||
-	    mkdirat(root, "a/.b", 0700) ||
-	    write(openat(root, "a/.b/cgroup.procs", O_WRONLY), "0", 1) != 1)
-		_exit(1);
-	raise(SIGSTOP);
-	pause();
+	snprintf(path, sizeof path, "%s/all", name);
+	return openat(fsmount(context, 0, 0), path, O_RDONLY | O_DIRECTORY);
 }
 
 static void the_groups_of_a_container_are_part_of_it(void **state)
 {
-	int status, is_seen;
+	static const char *const folders[] = { "empty", "a", "a/.b" };
+	int all, status, is_seen, is_closed;
 	pid_t inner;
 
 	(void)state;
 	begin();
+	all = folder_open();
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(mkdirat(all, folders[i], 0700), 0);
 	inner = fork();
 	if (inner == 0)
-		inner_groups_enter();
-	assert_int_equal(waitpid(inner, &status, WUNTRACED), inner);
-	assert_true(WIFSTOPPED(status));
+		_exit(pause());
+	dprintf(openat(all, "a/.b/cgroup.procs", O_WRONLY), "%d", (int)inner);
 	is_seen = !group_looks_empty(name) && !group_close(name);
-	/* The lower signal is taken first. */
 	group_signal(name, SIGUSR1);
 	kill(inner, SIGTERM);
-	kill(inner, SIGCONT);
-	assert_true(is_seen);
-	assert_int_equal(waitpid(inner, &status, 0), inner);
+	waitpid(inner, &status, 0);
+	is_closed = group_close(name);
+	for (int i = 3; i-- > 0;)
+		unlinkat(all, folders[i], AT_REMOVEDIR);
+	assert_true(is_seen && is_closed);
 	assert_int_equal(WTERMSIG(status), SIGUSR1);
-	assert_true(group_close(name));
 }
 
 /* A look at its list of processes would miss one that is just arriving. */
