@@ -5,7 +5,7 @@
  *
  *  1. Before such an agent starts, it gets a record in the state folder: OBJECT.SETTINGS.BOOT.started.
  *     The first two are checksums: of what it acts on, and of its type and parameters. The content is its number and the package's text.
- *  2. A halt that has stopped it removes that record.
+ *  2. A halt that has stopped it removes that record, under a lock. It waits only briefly for the disk, and step 1 for that lock.
  *  3. So the record of an earlier boot stands for a stop that was never made. The agent is asked, and perhaps stopped.
  *     That record stays until the agent is seen to have ended.
  *  4. No such stop hits a new start. Step 3 locks its record, and yields at any moment to one of this boot with the same
@@ -30,8 +30,9 @@
 #include "host/cluster_file.h"
 #include "host/file.h"
 #include "host/machine.h"
+#include "host/process.h"
 
-enum { HEAD_BYTES = 16, LOOK_MS = 20 };
+enum { HEAD_BYTES = 16, LOOK_MS = 20, DROP_MS = 3000 };
 
 /* A link there is also that of the next owner. -1: nobody can tell. */
 static int is_on_shared_mount(const char *link)
@@ -198,9 +199,9 @@ int crash_record(const struct keeper *keeper, const struct resource *agent, stru
 		return err->rc;
 	package_write(keeper->package, 1,
 		      text + snprintf(text, HEAD_BYTES, "%u\n", item_of(keeper, agent)));
-	if (access(record_path(path, keeper->package, agent, SAME_BOTH, boot), F_OK) &&
-	    (folder_make(cluster_file_path(folder, "packages"), 0700) ||
-	     file_replace(path, text, strlen(text)))) {
+	lock_await(record_path(path, keeper->package, agent, SAME_BOTH, boot));
+	if (access(path, F_OK) && (folder_make(cluster_file_path(folder, "packages"), 0700) ||
+				   file_replace(path, text, strlen(text)))) {
 		err_set(err, RC_INTERNAL, "make room there", "%.200s: %s", folder, strerror(errno));
 		if (is_to_stop(agent))
 			return err->rc;
@@ -216,7 +217,14 @@ int crash_record(const struct keeper *keeper, const struct resource *agent, stru
 	return 0;
 }
 
-void crash_records_drop(const struct keeper_core *core)
+/* The lock lasts until this process ends. Step 3 may have that of an earlier boot. */
+static int record_drop(const char *path)
+{
+	flock(open(path, O_RDONLY | O_CLOEXEC), LOCK_EX | LOCK_NB);
+	return unlink(path);
+}
+
+static void records_drop(const struct keeper_core *core)
 {
 	char path[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
 	struct err ignored;
@@ -230,8 +238,25 @@ void crash_records_drop(const struct keeper_core *core)
 		/* Only an agent that has worked here has also ended what an earlier boot had begun. */
 		records_each(record_path(path, core->package, it, SAME_BOTH,
 					 core->items[i].has_started ? "*" : boot),
-			     unlink);
+			     record_drop);
 	}
+}
+
+/* A record that stays costs one more question after a crash. A halt that hangs would cost the node. */
+void crash_records_drop(const struct keeper_core *core)
+{
+	int has_any = 0;
+	pid_t pid;
+
+	for (unsigned r = 0; r < core->count; r++)
+		has_any |= is_to_ask(core->package, &core->package->resources[r]);
+	pid = has_any ? fork() : -1;
+	if (pid == 0) {
+		records_drop(core);
+		_exit(0);
+	}
+	if (pid > 0)
+		process_child_wait(pid, DROP_MS);
 }
 
 /* ---- after a crash ---- */
