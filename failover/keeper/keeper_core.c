@@ -10,6 +10,7 @@
 #include "base/timing_cluster.h"
 #include "failover/keeper/keeper_core_parts.h"
 
+enum { STALLS_MAX = 5 };
 enum { VANISHED_MAX = 3, ROUGH_MAX_MS = 10000, LAPSES_MAX = 10, LAPSE_PAUSE_MS = 1000 };
 
 void keep_init(struct keeper_core *core, const struct package *package)
@@ -205,6 +206,7 @@ void keep_call(struct keeper_core *core, unsigned item, enum keep_call call)
 	struct keep_item *it = &core->items[item];
 
 	assert(!it->call);
+	core->stalls = 0;
 	it->call = call;
 	it->until = call_deadline(core, item, call);
 	it->is_cancelled = it->is_late = it->has_lapse = 0;
@@ -593,6 +595,22 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 	}
 }
 
+/* A paused machine or a frozen log holds up the calls as well as the keeper. So that time counts against no timeout.
+ * The end of the lease or of the lock does not move (S6). And whoever can stall the log must not put off a stop for ever. */
+static void stall_excuse(struct keeper_core *core, int64_t ms)
+{
+	if (!ms || !mono_is_never(core->order.stop_by) || core->lock == LOCK_LOST ||
+	    core->stalls == STALLS_MAX)
+		return;
+	core->stalls++;
+	core->now = mono_add_ms(core->now, ms);
+	core->asked_until = mono_add_ms(core->asked_until, ms);
+	keep_halt_prolong(core, ms);
+	for (unsigned i = 0; i <= core->count; i++)
+		if (core->items[i].call)
+			core->items[i].until = mono_add_ms(core->items[i].until, ms);
+}
+
 /* The wait for an address is none of the call's time, nor of the start's. */
 static void lapses_take(struct keeper_core *core, const struct keep_event *event)
 {
@@ -670,6 +688,7 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	struct keep_run *run = &core->run;
 
 	assert(event->item <= core->count);
+	stall_excuse(core, event->stalled_ms);
 	lapses_take(core, event);
 	time_charge(core, event);
 	core->knows_all = event->kind == KEEP_TIME;

@@ -170,6 +170,7 @@ struct keep_event {
 	unsigned char has_written
 		[KEEP_ITEMS]; /* likewise: the disk that it stops, since the last event */
 	int64_t unforked_ms;  /* likewise: for so long a call has found no process to run in */
+	int64_t stalled_ms; /* likewise: so much of the time since the last event the keeper has stood still */
 	unsigned wish;
 	int is_to_run, restarts;
 };
@@ -211,6 +212,7 @@ struct keeper_core {
 	int is_counting;     /* the time, against run_script_timeout */
 	int clears_added; /* item 0 is removing addresses of cmmodnet; until `added_until` at most */
 	mono_t added_until;
+	unsigned stalls; /* that were excused since the last call began */
 	mono_t now, wake, again_at, asked_at, asked_until, rough_at, revoke_at;
 	char doing[KEEP_TEXT_BYTES], lock_why[KEEP_TEXT_BYTES], detach_why[KEEP_TEXT_BYTES];
 	char restart_why[KEEP_TEXT_BYTES];

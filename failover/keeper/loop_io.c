@@ -56,9 +56,10 @@ static mono_t orphaned_since[KEEP_ITEMS];
 /* For each call: since when its fork has failed; 0: it has not. */
 static mono_t unforked_since[KEEP_ITEMS];
 
-static int has_news;   /* that are not written down yet */
-static int is_held_up; /* a call waits for an address, or for its fork */
-static mono_t read_at; /* the next try, if the order could not be read */
+static int64_t stalled_ms; /* since the last event */
+static int has_news;	   /* that are not written down yet */
+static int is_held_up;	   /* a call waits for an address, or for its fork */
+static mono_t read_at;	   /* the next try, if the order could not be read */
 
 /* ---- children ---- */
 
@@ -257,6 +258,19 @@ static int64_t unforked_ms(void)
 	return most;
 }
 
+/* Call it around each wait, with the time by which it should be called again. */
+static void stall_look(mono_t next)
+{
+	enum { LATE_MS = 1000 };
+	static mono_t seen_at, due_at;
+	const mono_t now = clock_now();
+
+	if (seen_at.ns && mono_diff_ms(due_at, now) > LATE_MS)
+		stalled_ms += mono_diff_ms(seen_at, now);
+	seen_at = now;
+	due_at = mono_before(now, next) ? next : now;
+}
+
 static void step(struct keep_event event)
 {
 	struct keep_out out;
@@ -274,6 +288,9 @@ static void step(struct keep_event event)
 		event.has_written[i] = (unsigned char)has_written(i);
 	while (has_event) {
 		has_event = 0;
+		stall_look(clock_now());
+		event.stalled_ms = stalled_ms;
+		stalled_ms = 0;
 		event.now = clock_now();
 		event.is_frozen = is_frozen();
 		keep_step(core, &event, &out);
@@ -660,6 +677,8 @@ int keeper_loop(struct keeper *own, struct err *err)
 		wake = mono_min(mono_min(keep_deadline(core), read_at),
 				has_news ? mono_add_ms(clock_now(), AGAIN_MS) : trim_at);
 		fds[FD_HOLD].fd = hold_descriptor();
+		stall_look(wake);
 		poll(fds, FD_ITEMS + 2 * (core->count + 1), (int)mono_left_ms(clock_now(), wake));
+		stall_look(clock_now());
 	}
 }

@@ -214,6 +214,35 @@ static void an_order_to_a_keeper_that_was_away_makes_no_start_late(void **state)
 	THEN(after(1), "cancel2 [halting]");
 }
 
+static const char *stall(int64_t ms)
+{
+	now = mono_add_ms(now, ms);
+	return step((struct keep_event){ .stalled_ms = ms });
+}
+
+static void five_stalls_are_no_timeout_while_the_lease_lasts(void **state)
+{
+	(void)state;
+	begin("run_script_timeout 5\n" SERVICE "service_start_timeout 5\n", 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	for (int i = 0; i < 5; i++)
+		THEN(stall(60000), "");
+	assert_non_null(strstr(stall(60000), "cancel1"));
+	running("halt_script_timeout 5\n" DISK, 1);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	THEN(stall(90000), "");
+	THEN(DONE(1), "clear0");
+	THEN(DONE(0), "release");
+	THEN(stall(90000), "");
+	assert_int_equal(core.run.halt_failure, FAILURE_NONE);
+	running(DISK, 1);
+	order.stop_by = mono_add_ms(now, 8000);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	THEN(stall(4000), "cancel1 kill-all");
+	THEN(FAILS(1), "kill1");
+	THEN(stall(2000), "cancel1");
+}
+
 static void after_maintenance_the_mounts_are_checked_first(void **state)
 {
 	(void)state;
@@ -1097,6 +1126,7 @@ int main(void)
 		cmocka_unit_test(maintenance_does_not_end_a_restart_that_fails),
 		cmocka_unit_test(a_start_that_fails_in_maintenance_stays_spared),
 		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
+		cmocka_unit_test(five_stalls_are_no_timeout_while_the_lease_lasts),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
 		cmocka_unit_test(a_daemon_outside_its_group_starts_again_inside),
