@@ -45,7 +45,7 @@ enum {
 	PATH_BYTES = 1024,
 	CGROUP_BYTES = 8192, /* /proc/PID/cgroup */
 	AT_ONCE = 64,	     /* descriptors of processes */
-	DEPTH_MAX = 16,
+	DEPTH_MAX = 256,
 	MOUNT_MS = 5000,
 	MOUNT_AGAIN_MS = 10,
 };

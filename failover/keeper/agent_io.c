@@ -15,6 +15,7 @@
 
 #include "base/text.h"
 #include "failover/client/permit_io.h"
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/unit.h"
@@ -222,14 +223,13 @@ static int agent_look(struct agent *agent, uint32_t every_ms, struct err *err)
  * The call has the time of two monitors for this, so none begins after that of the first. */
 static int agent_settle(struct agent *agent, int former, uint32_t every_ms, struct err *err)
 {
-	const mono_t until = mono_add_ms(clock_now(),
-					 MAX(agent->resource->monitor_ms, 2 * SETTLE_MAX_MS));
+	const mono_t until = awake_after(MAX(agent->resource->monitor_ms, 2 * SETTLE_MAX_MS));
 	int status = agent_look(agent, every_ms, err);
 
 	for (int ms = SETTLE_FIRST_MS; (status == former || status == OCF_ERROR) &&
-				       ms <= SETTLE_MAX_MS && mono_before(clock_now(), until);
+				       ms <= SETTLE_MAX_MS && mono_before(awake_now(), until);
 	     ms *= 2) {
-		clock_sleep_until(mono_min(until, mono_add_ms(clock_now(), ms)));
+		awake_sleep_until(mono_min(until, awake_after(ms)));
 		status = agent_look(agent, every_ms, err);
 	}
 	return status;
@@ -680,8 +680,8 @@ void agent_end_await(const struct keeper *keeper, const struct resource *resourc
 
 	agent_prepare(&agent, keeper, resource);
 	agent.limit_ms = resource->monitor_ms;
-	while (mono_before(clock_now(), until) && is_running(agent_look(&agent, 0, &ignored)))
-		clock_sleep_until(mono_min(until, mono_add_ms(clock_now(), AGAIN_MS)));
+	while (mono_before(awake_now(), until) && is_running(agent_look(&agent, 0, &ignored)))
+		awake_sleep_until(mono_min(until, awake_after(AGAIN_MS)));
 }
 
 /* A stop that hangs is no longer in the way once the processes are killed. S11: but the monitor may see only those, so an agent

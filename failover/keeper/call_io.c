@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "failover/client/added_io.h"
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
@@ -245,15 +246,14 @@ static void remains_drain(const struct keeper *keeper, const struct keeper_core 
 	const struct resource *resource = &keeper->package->resources[item - 1];
 	const struct keep_item *it = &core->items[item];
 	const int is_planned = core->run.phase == COPY_HALTING && !core->run.failure;
-	const mono_t half = mono_add_ms(core->now, mono_left_ms(core->now, it->until) / 2);
+	const mono_t half = awake_after(mono_left_ms(core->now, it->until) / 2);
 	char group[GROUP_NAME_BYTES];
 
 	group_derive(keeper->group, item, 1, group);
 	if (may_ask_agent && (!it->has_stopped || may_have_stray(resource, it)))
 		agent_end_await(keeper, resource, group_looks_empty(group) ? MONO_NEVER : half);
 	if (program_await_end(group, 0,
-			      mono_min(half, mono_add_ms(clock_now(),
-							 is_planned ? QUIET_MS : FAILED_QUIET_MS))))
+			      mono_min(half, awake_after(is_planned ? QUIET_MS : FAILED_QUIET_MS))))
 		return;
 	keeper_say("%s: its processes get SIGTERM, and SIGKILL if this drain is cut short",
 		   resource->name);

@@ -21,6 +21,7 @@
 
 #include "base/path.h"
 #include "failover/client/device_name_io.h"
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/source_io.h"
@@ -447,7 +448,7 @@ int file_system_fuse_end(const struct keeper *keeper, const struct resource *res
 	if (taken_end(keeper, &taken, err))
 		return err->rc;
 	group_derive(keeper->group, item_of(keeper, resource), 1, group);
-	if (program_await_end(group, 0, mono_add_ms(clock_now(), QUIET_MS)))
+	if (program_await_end(group, 0, awake_after(QUIET_MS)))
 		return 0;
 	keeper_say("%s: waits for its daemon of FUSE, which a mount on another path would keep",
 		   taken.point);

@@ -10,6 +10,7 @@
  *	holdfast-keeper --after-crash PATH	has the agent of this record ended? Exit as enum crash_finding.
  *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-script.
  */
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/client/copy_text_io.h"
 
@@ -205,7 +206,7 @@ static pid_t sweeper_fork(const char *group, const int ends[2])
 	signal(SIGTERM, SIG_IGN);
 	close(ends[1]);
 	(void)!read(ends[0], &byte, 1);
-	program_await_end(group, 1, mono_add_ms(clock_now(), KILLED_MS));
+	program_await_end(group, 1, awake_after(KILLED_MS));
 	group_remove(group);
 	_exit(0);
 }
@@ -231,7 +232,7 @@ static int in_group(int (*work)(void))
 	status = work();
 	close(ends[1]);
 	waitpid(sweeper, NULL, 0);
-	if (!program_await_end(group, 1, mono_add_ms(clock_now(), KILLED_MS))) {
+	if (!program_await_end(group, 1, awake_after(KILLED_MS))) {
 		fputs("a script or an agent has left a process that SIGKILL does not end\n",
 		      stderr);
 		status = 1;

@@ -63,6 +63,9 @@ void log_begin(const char *path);
 /* A new descriptor that appends. It is that of /dev/null if there is no room. */
 int log_open(int mode); /* O_RDWR; O_WRONLY for what may run as another user */
 
+/* Wait for as long as a program could not write to it, as on a frozen disk. */
+void log_await(void);
+
 /* Keep it within its bound. Returns when to call again. */
 mono_t log_trim(void);
 
@@ -142,7 +145,7 @@ int program_has_restart_policy(const char *options);
  * docker are its daemon's. Those of podman leave a unit, but not a service. It goes by the words, and cannot look into scripts. */
 int program_starts_container(const char *command, int is_unit);
 
-/* Wait for a control group to close. Returns whether it has. */
+/* Wait for a control group to close; `until` goes by awake_now(). Returns whether it has. */
 int program_await_end(const char *group, int kills, mono_t until);
 
 /* ---- call_io.c ---- */

@@ -10,7 +10,6 @@
 #include "base/timing_cluster.h"
 #include "failover/keeper/keeper_core_parts.h"
 
-enum { STALLS_MAX = 5 };
 enum { VANISHED_MAX = 3, ROUGH_MAX_MS = 10000, LAPSES_MAX = 10, LAPSE_PAUSE_MS = 1000 };
 
 void keep_init(struct keeper_core *core, const struct package *package)
@@ -206,7 +205,7 @@ void keep_call(struct keeper_core *core, unsigned item, enum keep_call call)
 	struct keep_item *it = &core->items[item];
 
 	assert(!it->call);
-	core->stalls = 0;
+	core->excused_ms = 0;
 	it->call = call;
 	it->until = call_deadline(core, item, call);
 	it->is_cancelled = it->is_late = it->has_lapse = 0;
@@ -599,10 +598,10 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
  * The end of the lease or of the lock does not move (S6). And whoever can stall the log must not put off a stop for ever. */
 static void stall_excuse(struct keeper_core *core, int64_t ms)
 {
-	if (!ms || !mono_is_never(core->order.stop_by) || core->lock == LOCK_LOST ||
-	    core->stalls == STALLS_MAX)
+	if (!mono_is_never(core->order.stop_by) || core->lock == LOCK_LOST ||
+	    core->excused_ms >= TIMING_MEMBER_MAX_MS)
 		return;
-	core->stalls++;
+	core->excused_ms += ms;
 	core->now = mono_add_ms(core->now, ms);
 	core->asked_until = mono_add_ms(core->asked_until, ms);
 	keep_halt_prolong(core, ms);

@@ -212,7 +212,7 @@ struct keeper_core {
 	int is_counting;     /* the time, against run_script_timeout */
 	int clears_added; /* item 0 is removing addresses of cmmodnet; until `added_until` at most */
 	mono_t added_until;
-	unsigned stalls; /* that were excused since the last call began */
+	int64_t excused_ms; /* of stalls, since the last call began */
 	mono_t now, wake, again_at, asked_at, asked_until, rough_at, revoke_at;
 	char doing[KEEP_TEXT_BYTES], lock_why[KEEP_TEXT_BYTES], detach_why[KEEP_TEXT_BYTES];
 	char restart_why[KEEP_TEXT_BYTES];

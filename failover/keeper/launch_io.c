@@ -23,6 +23,7 @@
 
 #include "base/text.h"
 #include "cluster/client/clusterd_client_io.h"
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 #include "host/file.h"
@@ -235,15 +236,17 @@ static void last_words(int log, off_t from, char *words, size_t size)
 	text_clean(words, size, best, strlen(best));
 }
 
-/* Returns whether it had to be killed. */
+/* Returns whether it had to be killed. Without a limit it waits too, for the clock must be read. */
 static int is_late(pid_t pid, uint32_t limit_ms)
 {
-	struct pollfd end = { .fd = limit_ms ? pidfd_open(pid, 0) : -1, .events = POLLIN };
-	int ready;
+	const mono_t until = limit_ms ? awake_after(limit_ms) : MONO_NEVER;
+	struct pollfd end = { .fd = pidfd_open(pid, 0), .events = POLLIN };
+	int ready = 0;
 
 	if (end.fd < 0)
 		return 0;
-	ready = (int)TEMP_FAILURE_RETRY(poll(&end, 1, (int)MIN(limit_ms, INT_MAX)));
+	for (int64_t ms; !ready && (ms = mono_left_ms(awake_now(), until)) > 0;)
+		ready = (int)TEMP_FAILURE_RETRY(poll(&end, 1, (int)MIN(ms, AWAKE_TICK_MS)));
 	close(end.fd);
 	return ready == 0 && kill(pid, SIGKILL) == 0;
 }

@@ -62,6 +62,14 @@ int log_open(int mode)
 	return open("/dev/null", O_RDWR | O_CLOEXEC);
 }
 
+void log_await(void)
+{
+	const int fd = log_open(O_WRONLY);
+
+	(void)!write(fd, "", 0);
+	close(fd);
+}
+
 static void hint_remove(char *text)
 {
 	static const char hint[] = "; " SEE_LOG;

@@ -22,6 +22,7 @@
 #include "cluster/client/clusterd_client_io.h"
 #include "failover/client/added_io.h"
 #include "failover/client/trace_io.h"
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/taken_io.h"
@@ -56,10 +57,9 @@ static mono_t orphaned_since[KEEP_ITEMS];
 /* For each call: since when its fork has failed; 0: it has not. */
 static mono_t unforked_since[KEEP_ITEMS];
 
-static int64_t stalled_ms; /* since the last event */
-static int has_news;	   /* that are not written down yet */
-static int is_held_up;	   /* a call waits for an address, or for its fork */
-static mono_t read_at;	   /* the next try, if the order could not be read */
+static int has_news;   /* that are not written down yet */
+static int is_held_up; /* a call waits for an address, or for its fork */
+static mono_t read_at; /* the next try, if the order could not be read */
 
 /* ---- children ---- */
 
@@ -258,19 +258,6 @@ static int64_t unforked_ms(void)
 	return most;
 }
 
-/* Call it around each wait, with the time by which it should be called again. */
-static void stall_look(mono_t next)
-{
-	enum { LATE_MS = 1000 };
-	static mono_t seen_at, due_at;
-	const mono_t now = clock_now();
-
-	if (seen_at.ns && mono_diff_ms(due_at, now) > LATE_MS)
-		stalled_ms += mono_diff_ms(seen_at, now);
-	seen_at = now;
-	due_at = mono_before(now, next) ? next : now;
-}
-
 static void step(struct keep_event event)
 {
 	struct keep_out out;
@@ -288,9 +275,7 @@ static void step(struct keep_event event)
 		event.has_written[i] = (unsigned char)has_written(i);
 	while (has_event) {
 		has_event = 0;
-		stall_look(clock_now());
-		event.stalled_ms = stalled_ms;
-		stalled_ms = 0;
+		event.stalled_ms = awake_stall_take();
 		event.now = clock_now();
 		event.is_frozen = is_frozen();
 		keep_step(core, &event, &out);
@@ -652,6 +637,25 @@ static int files_are_removed(void)
 	return fstat(KEEPER_ALIVE_FD, &alive) == 0 && alive.st_nlink == 0;
 }
 
+/* While a timeout may run, it waits in ticks, and stands still whenever its programs do. */
+static void news_await(mono_t wake)
+{
+	const int64_t ms = mono_left_ms(clock_now(), wake);
+	int has_call = 0, is_timed;
+
+	for (unsigned i = 0; i <= core->count; i++)
+		has_call |= core->items[i].call != CALL_NONE;
+	is_timed = has_call || core->is_counting || core->run.phase == COPY_HALTING;
+	if (poll(fds, FD_ITEMS + 2 * (core->count + 1),
+		 (int)(is_timed ? MIN(ms, AWAKE_TICK_MS) : ms)) == 0 &&
+	    has_call)
+		log_await();
+	if (is_timed)
+		awake_now();
+	else
+		awake_stall_take();
+}
+
 int keeper_loop(struct keeper *own, struct err *err)
 {
 	mono_t trim_at = { 0 }, wake;
@@ -677,8 +681,6 @@ int keeper_loop(struct keeper *own, struct err *err)
 		wake = mono_min(mono_min(keep_deadline(core), read_at),
 				has_news ? mono_add_ms(clock_now(), AGAIN_MS) : trim_at);
 		fds[FD_HOLD].fd = hold_descriptor();
-		stall_look(wake);
-		poll(fds, FD_ITEMS + 2 * (core->count + 1), (int)mono_left_ms(clock_now(), wake));
-		stall_look(clock_now());
+		news_await(wake);
 	}
 }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/path.h"
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/package_names_wire.h"
@@ -132,17 +133,19 @@ static int tracers_end(const char *group, unsigned *tries)
 
 int program_await_end(const char *group, int kills, mono_t until)
 {
-	const mono_t stuck_at = mono_add_ms(clock_now(), STUCK_MS);
+	const mono_t stuck_at = awake_after(STUCK_MS);
 	unsigned tries = 0;
 
 	for (int64_t ms = 1; !group_close(group); ms += ms < LOOK_MAX_MS) {
-		if (mono_reached(clock_now(), until))
+		if (!kills && ms == LOOK_MAX_MS)
+			log_await();
+		if (mono_reached(awake_now(), until))
 			return 0;
 		lockd_commands_tidy(group);
 		if (kills && group_kill(group) == GROUP_HELD && ms == LOOK_MAX_MS &&
 		    !tracers_end(group, &tries))
 			break;
-		if (kills && mono_reached(clock_now(), stuck_at) && fuse_abort_waiting())
+		if (kills && mono_reached(awake_now(), stuck_at) && fuse_abort_waiting())
 			keeper_say("has cut off FUSE file systems that do not answer");
 		clock_sleep_until(mono_add_ms(clock_now(), ms));
 	}

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <wordexp.h>
 
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 
@@ -303,7 +304,7 @@ static int service_stop(const struct keeper *keeper, const struct resource *reso
 	if (chmod(path, record.st_mode | IS_SIGNALLED) && errno != ENOENT)
 		keeper_say("%s: %s; a repeated stop would signal again", path, strerror(errno));
 	group_signal(group, SIGCONT);
-	if (!program_await_end(group, 0, mono_add_ms(clock_now(), resource->halt_ms)))
+	if (!program_await_end(group, 0, awake_after(resource->halt_ms)))
 		keeper_say("service %s: still there %u ms after SIGTERM, so it is killed",
 			   resource->name, resource->halt_ms);
 	return 0;

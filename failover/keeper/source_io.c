@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "failover/client/device_name_io.h"
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/mount_options_wire.h"
 #include "host/clock.h"
@@ -56,10 +57,10 @@ int source_resolve(const struct keeper *keeper, const char *name, char source[PA
 void source_await(const char *name, int64_t ms)
 {
 	enum { AGAIN_MS = 20 };
-	const mono_t until = mono_add_ms(clock_now(), ms);
+	const mono_t until = awake_after(ms);
 	struct err ignored;
 
-	for (int is_first = 1; must_exist(name) && mono_before(clock_now(), until); is_first = 0) {
+	for (int is_first = 1; must_exist(name) && mono_before(awake_now(), until); is_first = 0) {
 		if (trust_mount_check(name, &ignored) || access(name, F_OK) == 0)
 			return;
 		if (is_first)

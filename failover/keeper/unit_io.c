@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "failover/client/permit_io.h"
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
 #include "host/clock.h"
@@ -433,12 +434,12 @@ int unit_name_stop(const char *name, struct err *err)
 	/* Else hundreds that were killed would fill the answer. */
 	if (strchr(name, '*'))
 		systemctl("reset-failed", "--quiet", name, NULL, err);
-	until = mono_add_ms(clock_now(), EMPTY_MS);
+	until = awake_after(EMPTY_MS);
 	while (unit_properties_show(name, "--property=ActiveState,ControlGroup", shown, err) == 0) {
 		/* A part may refuse our stop, and yet stop with its whole. The keeper's deadline ends this wait. */
 		if (strstr(shown, "\nActiveState=deactivating\n")) {
 			clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-			until = mono_add_ms(clock_now(), EMPTY_MS);
+			until = awake_after(EMPTY_MS);
 			continue;
 		}
 		if (!is_down(shown))
@@ -447,7 +448,7 @@ int unit_name_stop(const char *name, struct err *err)
 		if (!strstr(shown, "\nControlGroup=/"))
 			return strstr(shown, "\nActiveState=failed\n") ? failure_reset(name, err)
 								       : 0;
-		if (mono_reached(clock_now(), until))
+		if (mono_reached(awake_now(), until))
 			return err_set(err, RC_STATE, "see systemctl status",
 				       "processes of %.100s are left", name);
 		name_kill(name, err);

@@ -8,6 +8,7 @@
 
 #include "base/crc32c.h"
 #include "failover/client/permit_io.h"
+#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
 #include "host/clock.h"
@@ -30,11 +31,11 @@ static int is_silent(void)
 /* Returns whether there was a silence, and it has ended. */
 static int silence_await(void)
 {
-	const mono_t until = mono_add_ms(clock_now(), SILENT_MS);
+	const mono_t until = awake_after(SILENT_MS);
 	int was_silent = 0;
 
 	for (; is_silent(); was_silent = 1) {
-		if (mono_reached(clock_now(), until))
+		if (mono_reached(awake_now(), until))
 			return 0;
 		clock_sleep_until(mono_add_ms(clock_now(), SILENT_AGAIN_MS));
 	}
@@ -72,11 +73,11 @@ int systemctl(const char *verb, const char *option, const char *name, char *out,
 int unit_properties_show(const char *name, const char *option, char shown[SHOWN_BYTES],
 			 struct err *err)
 {
-	const mono_t until = mono_add_ms(clock_now(), ANSWER_MS);
+	const mono_t until = awake_after(ANSWER_MS);
 
 	shown[0] = '\n';
 	while (systemctl("show", option, name, shown + 1, err)) {
-		if (mono_reached(clock_now(), until))
+		if (mono_reached(awake_now(), until))
 			return err->rc;
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}

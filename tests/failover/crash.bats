@@ -59,7 +59,7 @@ is_untold() { ! is_told; }
 	on a fsfreeze --freeze $folder
 	on b holdfast package stop own
 	nodes ask b package-start '"name":"own"'
-	eventually sh -c '[ "$(grep -c "own-agent: start$" own.log)" = 2 ]'
+	eventually awk '/own-agent: start$/ { n++ } END { exit n != 2 }' own.log
 	on a fsfreeze --unfreeze $folder
 	eventually has a own
 	on a sh -c "ls $folder/*.started"

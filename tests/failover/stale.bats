@@ -167,6 +167,20 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	run ! grep -E 'resets itself|has failed|did not stop in order' "$NODES/log"
 }
 
+@test "nor of an agent" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
+	printf '%s\n' '#!/bin/sh' 'case $1 in stop) rm -f /run/up ;; monitor) [ -e /run/up ] || exit 7 ;;' \
+		"start) touch /run/up $PWD/began; until [ -e $PWD/go ]; do sleep 0.1; done; sleep 0.5 ;; esac" | install /dev/stdin agent
+	on a holdfast package add db --node a --set auto_run=no --agent "ocf:$PWD/agent" --set agent_start_timeout=6
+	nodes ask a package-start '"name":"db"'
+	eventually test -e began
+	nodes pause a
+	sleep 8 # longer than the timeout
+	touch go
+	nodes resume a
+	logged a 'package db runs on a'
+}
+
 @test "a lapse of an address within a lease that was raised is no failure" {
 	cluster 3 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 2s'
 	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/up ;; stop) rm -f /run/up ;;' \

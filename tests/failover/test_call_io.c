@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: keeperclient failover/keeper/call_io.c
+ * LINK: keeperclient failover/keeper/call_io.c failover/keeper/awake_io.c
  *
  * test_call_io.c - what the children of a keeper do, with drivers and control groups faked.
  */

@@ -220,7 +220,7 @@ static const char *stall(int64_t ms)
 	return step((struct keep_event){ .stalled_ms = ms });
 }
 
-static void five_stalls_are_no_timeout_while_the_lease_lasts(void **state)
+static void five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts(void **state)
 {
 	(void)state;
 	begin("run_script_timeout 5\n" SERVICE "service_start_timeout 5\n", 1, PROVEN_ALL);
@@ -1126,7 +1126,7 @@ int main(void)
 		cmocka_unit_test(maintenance_does_not_end_a_restart_that_fails),
 		cmocka_unit_test(a_start_that_fails_in_maintenance_stays_spared),
 		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
-		cmocka_unit_test(five_stalls_are_no_timeout_while_the_lease_lasts),
+		cmocka_unit_test(five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
 		cmocka_unit_test(a_daemon_outside_its_group_starts_again_inside),
