@@ -565,7 +565,7 @@ static int all_are_held(const char *name, const struct members *killed)
 	struct members left = members_read(name, "cgroup.procs");
 	struct members threads = members_read(name, "tasks");
 	struct process process;
-	int are_held = threads.count > 0;
+	int are_held = threads.count > 0 && !threads.is_unread && !left.is_unread;
 
 	for (size_t i = 0; i < left.count; i++)
 		are_held = are_held && is_among(killed, left.pids[i]);
@@ -611,7 +611,7 @@ static enum group_left one_kill(const char *name)
 	if (left == GROUP_EXITING) {
 		struct members missed = members_read(name, "cgroup.procs");
 
-		left = missed.count ? GROUP_RUNNING : left;
+		left = missed.count || missed.is_unread ? GROUP_RUNNING : left;
 		free(missed.pids);
 	}
 	return left;

@@ -127,6 +127,7 @@ static void who_was_refused_is_in_no_new_group(void **state)
 static void a_group_that_cannot_be_read_does_not_look_empty(void **state)
 {
 	struct rlimit limit;
+	enum group_left left;
 	int looks_empty;
 
 	(void)state;
@@ -135,8 +136,10 @@ static void a_group_that_cannot_be_read_does_not_look_empty(void **state)
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
 	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, limit.rlim_max });
 	looks_empty = group_looks_empty(name);
+	left = group_kill(name);
 	setrlimit(RLIMIT_NOFILE, &limit);
 	assert_false(looks_empty);
+	assert_int_equal(left, GROUP_RUNNING);
 	assert_true(group_close(name));
 	assert_true(group_looks_empty(name));
 }
