@@ -20,9 +20,13 @@
 #include "host/confine.h"
 
 const struct field call_result_fields[] = {
-	FIELD(struct call_result, pid),	    FIELD(struct call_result, start),
-	FIELD(struct call_result, outcome), FIELD(struct call_result, ended_at),
-	FIELD(struct call_result, text),    { 0 },
+	FIELD(struct call_result, pid),
+	FIELD(struct call_result, start),
+	FIELD(struct call_result, outcome),
+	FIELD(struct call_result, ended_at),
+	FIELD(struct call_result, text),
+	FIELD(struct call_result, is_unprepared),
+	{ 0 },
 };
 
 const struct resource_driver *driver_of(const struct resource *resource)
@@ -363,7 +367,7 @@ static int call_prepare(const struct keeper *keeper, const struct keeper_core *c
 }
 
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
-				   unsigned item, struct err *err)
+				   unsigned item, int *is_unprepared, struct err *err)
 {
 	const struct keep_item *it = &core->items[item];
 	const struct resource *resource = &keeper->package->resources[item - 1];
@@ -391,6 +395,9 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	if ((it->call == CALL_START || it->call == CALL_PROMOTE) && !keeper->order.is_by_hand)
 		launch_under_lease();
 	rc = driver_call(keeper, resource, it, err);
+	/* A unit is refused before systemd is asked. */
+	*is_unprepared = rc == RC_INTERNAL ||
+			 (rc == RC_UNSUPPORTED && resource->kind == RESOURCE_UNIT);
 	if (rc == 0 && it->call == CALL_STOP)
 		rc = optional(driver_of(resource)->stop_finish, keeper, resource, err);
 	if (it->call == CALL_STOP && (remains = remains_look(keeper, core, item, rc)))
@@ -430,7 +437,9 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 		int gate)
 {
 	const struct keep_item *it = &core->items[item];
-	struct call_result result = { .pid = child_fork(gate), .outcome = OUTCOME_FAILED };
+	struct call_result result = { .pid = child_fork(gate),
+				      .outcome = OUTCOME_FAILED,
+				      .is_unprepared = 1 };
 	struct err err = { 0 };
 	char is_known;
 
@@ -455,7 +464,7 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 		struct keeper own = *keeper;
 
 		own.may_wait = it->call == CALL_STOP && keep_may_drain(core);
-		result.outcome = item ? call_make(&own, core, item, &err)
+		result.outcome = item ? call_make(&own, core, item, &result.is_unprepared, &err)
 				      : package_clear(keeper, core, &err);
 	}
 	if (result.outcome != OUTCOME_DONE)

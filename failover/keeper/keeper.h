@@ -154,7 +154,8 @@ struct call_result {
 	pid_t pid;
 	uint64_t start; /* of that process; 0 from an earlier version */
 	enum keep_outcome outcome;
-	mono_t ended_at; /* 0: not known */
+	int is_unprepared; /* a start has failed before its resource was asked */
+	mono_t ended_at;   /* 0: not known */
 	char text[KEEP_TEXT_BYTES];
 };
 

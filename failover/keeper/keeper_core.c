@@ -415,6 +415,7 @@ static void call_ended(struct keeper_core *core, const struct keep_event *event)
 	struct keep_item *it = &core->items[event->item];
 	const int has_processes = event->has_processes[event->item];
 	const int only_looks = it->call == CALL_CHECK || it->call == CALL_ATTACH;
+	const int is_spared = event->is_unprepared && it->call == CALL_START && !core->run.failure;
 
 	if (event->outcome == OUTCOME_DONE && only_looks && it->is_unconfirmed && it->has_daemon &&
 	    !has_processes) {
@@ -427,6 +428,8 @@ static void call_ended(struct keeper_core *core, const struct keep_event *event)
 	if (event->outcome == OUTCOME_DONE && !(only_looks && it->is_unconfirmed))
 		it->has_daemon = has_processes;
 	call_done(core, event->item, event->outcome, event->text);
+	/* As on a full /run. Nothing has run, so nothing is worth a reset. */
+	core->run.is_spared |= is_spared && core->run.failure;
 }
 
 static void calls_expire(struct keeper_core *core)

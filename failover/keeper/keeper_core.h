@@ -115,7 +115,7 @@ struct keep_run {
 	unsigned
 		cycles; /* a cycle is the restart of an agent or a unit, with all that follows it */
 	int is_cycling;
-	int is_spared; /* its failure came in maintenance */
+	int is_spared; /* its failure came in maintenance, or is none of a resource */
 };
 
 /* As in struct keeper_order. */
@@ -152,6 +152,7 @@ struct keep_event {
 	mono_t now;
 	unsigned item;
 	enum keep_outcome outcome;
+	int is_unprepared; /* the call has failed before its resource was asked */
 	int64_t unseen_ms; /* the call had ended so long ago */
 	enum keep_lock lock;
 	int is_ending;	   /* the lock, with the lease */

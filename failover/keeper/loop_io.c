@@ -477,6 +477,7 @@ static void call_look(unsigned item)
 		.kind = KEEP_DONE,
 		.item = item,
 		.outcome = result.outcome,
+		.is_unprepared = result.is_unprepared,
 		.unseen_ms = result.ended_at.ns ? mono_diff_ms(result.ended_at, clock_now()) : 0,
 		.text = result.text });
 }

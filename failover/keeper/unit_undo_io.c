@@ -228,24 +228,22 @@ int undo_is_needed(const char *name, struct err *err)
 	return stop.forgives ? forgiving_refuse(err) : 1;
 }
 
-static int file_failed(const char *path, int rc, struct err *err)
+static int file_failed(const char *path, struct err *err)
 {
-	return err_set(err, RC_INTERNAL, "see df -i /run", "%.200s: %s", path, strerror(-rc));
+	return err_set(err, RC_INTERNAL, "see df and df -i of /run", "%.200s: %s", path,
+		       strerror(errno));
 }
 
 /* `text` NULL: remove it. */
 static int drop_in_set(const char *name, const char *text, struct err *err)
 {
 	char path[PATH_MAX], id[UNIT_NAME_BYTES];
-	int rc = 0;
 
 	snprintf(path, sizeof path, "/run/systemd/system/%s.d/" DROP_IN, unit_id(name, id));
-	if (text)
-		rc = folder_make_for(path, 0755) ?: file_replace(path, text, strlen(text));
-	if (rc)
-		return file_failed(path, rc, err);
-	if (text ? chmod(path, 0644) : unlink(path) && errno != ENOENT)
-		return file_failed(path, -errno, err);
+	if (text ? folder_make_for(path, 0755) || file_replace(path, text, strlen(text)) ||
+			    chmod(path, 0644)
+		 : unlink(path) && errno != ENOENT)
+		return file_failed(path, err);
 	return keeper_run((const char *const[]){ "systemctl", "daemon-reload", NULL }, NULL, 0, err)
 		       ? err->rc
 		       : 0;
@@ -262,14 +260,15 @@ static int mark_prepare(const struct keeper *keeper, const char *name, const str
 			    strstr(stop->shown, "\nActiveState=reloading\n") ||
 			    (stop->lacking && (has_run || is_changing));
 	char path[PATH_MAX];
-	int rc = folder_make(MARKS, FOLDER_UNLISTED);
 
-	if (!rc && (keeper_mark_make(keeper->package->name, mark_path(name, path)) ||
-		    (is_owed && chmod(path, 0644))))
-		rc = -errno;
-	if (rc && (is_owed || stop->has_drop_in))
+	if (!folder_make(MARKS, FOLDER_UNLISTED) &&
+	    !keeper_mark_make(keeper->package->name, mark_path(name, path)) &&
+	    !(is_owed && chmod(path, 0644)))
+		return 0;
+	file_failed(MARKS, err);
+	if (is_owed || stop->has_drop_in)
 		unmarked_note(name);
-	return rc ? file_failed(MARKS, rc, err) : 0;
+	return err->rc;
 }
 
 int undo_watch(const struct keeper *keeper, const char *name, int has_run, struct err *err)

@@ -10,7 +10,6 @@ load ../cluster/nodes
 setup() { nodes_setup; }
 
 teardown() {
-	[ ! -e image ] || on a fsfreeze --unfreeze /var/lib/holdfast/packages || true
 	tail -n 40 "$NODES/log"
 	nodes down
 }
@@ -39,30 +38,11 @@ is_untold() { ! is_told; }
 
 @test "S5: an agent that must be stopped after a crash does not start without its record" {
 	cluster 2 --packages --watchdog 60
-	flag_add own --set agent_after_crash=stop --node a
+	flag_add own --set agent_after_crash=stop --node a --set node_fail_fast_enabled=yes
 	on a holdfast package stop own
 	on a mount --bind -o ro /var/lib/holdfast/packages /var/lib/holdfast/packages
 	run ! on a holdfast package start own
 	lacks a own
-}
-
-@test "a record on a frozen disk does not block a stop, and the next start has its own" {
-	local folder=/var/lib/holdfast/packages loop
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 8s'
-	mkfs.ext4 -q image 16M
-	loop=$(losetup --find --show image) || skip "no loop devices"
-	run on a sh -c "mknod /run/state b $(stat -c '%Hr %Lr' "$loop") && mount --mkdir /run/state $folder"
-	losetup --detach "$loop"
-	echo "$output"
-	[ "$status" = 0 ]
-	flag_add own --set agent_after_crash=stop --node a --set "script_log_file=$PWD/own.log"
-	on a fsfreeze --freeze $folder
-	on b holdfast package stop own
-	nodes ask b package-start '"name":"own"'
-	eventually awk '/own-agent: start$/ { n++ } END { exit n != 2 }' own.log
-	on a fsfreeze --unfreeze $folder
-	eventually has a own
-	on a sh -c "ls $folder/*.started"
 	run ! grep 'resets itself' "$NODES/log"
 }
 

@@ -149,38 +149,6 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	run ! grep -E 'resets itself|did not stop in order' "$NODES/log"
 }
 
-@test "a pause of the machine within its lease is no timeout of a script" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
-	printf '%s\n' '#!/bin/sh' "[ \$1 = validate ] || { touch $PWD/\$1; until [ -e $PWD/\$1.go ]; do sleep 0.1; done; }" |
-		install /dev/stdin slow
-	on a holdfast package add db --node a --set auto_run=no --set node_fail_fast_enabled=yes \
-		--set run_script_timeout=6 --set halt_script_timeout=6 --set "external_script=$PWD/slow"
-	for step in 'start runs' 'stop has stopped'; do
-		nodes ask a "package-${step%% *}" '"name":"db"'
-		eventually test -e "${step%% *}"
-		nodes pause a
-		sleep 10 # longer than the timeout, and than the keeper sleeps
-		touch "${step%% *}.go"
-		nodes resume a
-		logged a "package db ${step#* } on a"
-	done
-	run ! grep -E 'resets itself|has failed|did not stop in order' "$NODES/log"
-}
-
-@test "nor of an agent" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
-	printf '%s\n' '#!/bin/sh' 'case $1 in stop) rm -f /run/up ;; monitor) [ -e /run/up ] || exit 7 ;;' \
-		"start) touch /run/up $PWD/began; until [ -e $PWD/go ]; do sleep 0.1; done; sleep 0.5 ;; esac" | install /dev/stdin agent
-	on a holdfast package add db --node a --set auto_run=no --agent "ocf:$PWD/agent" --set agent_start_timeout=6
-	nodes ask a package-start '"name":"db"'
-	eventually test -e began
-	nodes pause a
-	sleep 8 # longer than the timeout
-	touch go
-	nodes resume a
-	logged a 'package db runs on a'
-}
-
 @test "a lapse of an address within a lease that was raised is no failure" {
 	cluster 3 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 2s'
 	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/up ;; stop) rm -f /run/up ;;' \

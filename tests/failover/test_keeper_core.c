@@ -190,6 +190,21 @@ static void a_start_that_fails_in_maintenance_stays_spared(void **state)
 	assert_true(core.run.failure && core.run.is_spared);
 }
 
+static void so_does_one_that_has_run_nothing(void **state)
+{
+	(void)state;
+	for (int is_unprepared = 0; is_unprepared < 2; is_unprepared++) {
+		begin(SCRIPT, 0, PROVEN_ALL);
+		THEN(LOCK(LOCK_HELD), "start1");
+		step((struct keep_event){ .kind = KEEP_DONE,
+					  .item = 1,
+					  .outcome = OUTCOME_REFUSED,
+					  .is_unprepared = is_unprepared });
+		assert_int_equal(core.run.failure, FAILURE_START_HERE);
+		assert_int_equal(core.run.is_spared, is_unprepared);
+	}
+}
+
 static void a_halt_gets_no_more_time_back_than_it_had(void **state)
 {
 	(void)state;
@@ -1125,6 +1140,7 @@ int main(void)
 		cmocka_unit_test(a_base_restarts_an_agent_after_its_dependants),
 		cmocka_unit_test(maintenance_does_not_end_a_restart_that_fails),
 		cmocka_unit_test(a_start_that_fails_in_maintenance_stays_spared),
+		cmocka_unit_test(so_does_one_that_has_run_nothing),
 		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
 		cmocka_unit_test(five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
