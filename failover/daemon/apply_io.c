@@ -32,8 +32,10 @@ static int slot_choose(struct change *change, const struct package *package)
 
 		if (strcmp(old->name, package->name) != 0)
 			continue;
-		if (brought[p] ||
-		    (member_is_true(change->request, "only_new") && !change->is_repeated))
+		if (brought[p])
+			return err_set(&change->err, RC_CONFIG, "give one text for each",
+				       "package %s: comes twice", old->name);
+		if (member_is_true(change->request, "only_new") && !change->is_repeated)
 			return err_set(&change->err, RC_CONFIG, next, "package %s: exists already",
 				       old->name);
 		if (old->type != package->type && is_anywhere(&change->world.states[p]))
@@ -53,13 +55,16 @@ static int slot_choose(struct change *change, const struct package *package)
 		       PACKAGES_MAX);
 }
 
-static int text_take(struct change *change, const json_t *text)
+static int text_take(struct change *change, const json_t *text, size_t index)
 {
 	struct package *package = allocated(malloc(sizeof *package));
-	const int p = package_read(package, "the package", json_string_value(text) ?: "",
-				   json_string_length(text), &change->err)
-			      ?: slot_choose(change, package);
+	char origin[32];
+	int p;
 
+	snprintf(origin, sizeof origin, "texts[%zu]", index);
+	p = package_read(package, origin, json_string_value(text) ?: "", json_string_length(text),
+			 &change->err)
+		    ?: slot_choose(change, package);
 	if (p < 0) {
 		free(package);
 		return p;
@@ -325,7 +330,7 @@ int apply_work_out(struct change *change)
 		brought[p] = NULL;
 	}
 	json_array_foreach (json_object_get(change->request, "texts"), i, given) {
-		if (text_take(change, given))
+		if (text_take(change, given, i))
 			return change->err.rc;
 	}
 	if (packages_check(change->world.packages, PACKAGES_MAX, change->world.conf,

@@ -74,6 +74,15 @@ static int detached_refuse(struct change *change)
 		       first_of(nodes));
 }
 
+/* To pass over the member of another op would let this one act on other nodes. */
+static int slip_refuse(struct change *change, const char *wrong, const char *right)
+{
+	if (!json_object_get(change->request, wrong))
+		return 0;
+	return err_set(&change->err, RC_CONFIG, NULL, "request: this op takes \"%s\", not \"%s\"",
+		       right, wrong);
+}
+
 /* Where the planner would put it, if it were free to; never on `shunned`. */
 static int nodes_choose(struct change *change, int shunned, const char *what)
 {
@@ -155,7 +164,7 @@ static int start(struct change *change)
 	const int named = look_nodes(change->request, "nodes", &change->err);
 	int nodes = named;
 
-	if (nodes < 0 || detached_refuse(change))
+	if (nodes < 0 || slip_refuse(change, "node", "nodes") || detached_refuse(change))
 		return change->err.rc;
 	if (change->world.packages[change->p]->copies == 1 && running && nodes & ~running)
 		return err_set(&change->err, RC_STATE, "holdfast package move moves it",
@@ -218,12 +227,8 @@ static int stop(struct change *change)
 	uint16_t before[PACKAGES_MAX];
 	const struct plan *plan;
 
-	if (nodes < 0 || detached_refuse(change))
+	if (nodes < 0 || slip_refuse(change, "node", "nodes") || detached_refuse(change))
 		return change->err.rc;
-	/* To ignore it would stop all copies. */
-	if (json_object_get(change->request, "node"))
-		return err_set(&change->err, RC_CONFIG, "name it in \"nodes\"",
-			       "request: a stop takes no \"node\"");
 	if (nodes & ~nodes_in(state, COPY_STARTING, COPY_BLOCKED) && !change->is_repeated)
 		return err_set(&change->err, RC_STATE, "see holdfast package list",
 			       "package %s: does not run on %s", name_of(change),
@@ -297,7 +302,7 @@ static int move(struct change *change)
 	int node = look_nodes(change->request, "node", &change->err);
 	uint16_t before[PACKAGES_MAX];
 
-	if (node < 0 || detached_refuse(change))
+	if (node < 0 || slip_refuse(change, "nodes", "node") || detached_refuse(change))
 		return change->err.rc;
 	if (change->world.packages[change->p]->copies > 1)
 		return err_set(&change->err, RC_UNSUPPORTED,

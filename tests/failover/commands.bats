@@ -527,6 +527,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	on b cp /bin/sleep /run/rest
 	on a kill "$pid"
 	eventually runs rests b
+	nodes ask a package-start '"name":"rests","node":"a"' | grep 'takes ."nodes.", not'
+	nodes ask a package-move '"name":"rests","nodes":["a"]' | grep 'takes ."node.", not'
 	says 0 '^rests may run on a again' package start rests
 	says 0 'starts package rests$' on a holdfast explain
 	package stop rests
