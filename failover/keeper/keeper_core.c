@@ -504,6 +504,10 @@ static void lock_lost(struct keeper_core *core, const char *text)
 	for (unsigned i = 1; i <= core->count; i++)
 		is_touched |= core->items[i].is_touched;
 	core->lock = LOCK_LOST;
+	for (unsigned i = 1; i <= core->count; i++)
+		if (core->items[i].call == CALL_KILL && kind_is_script(keep_kind(core, i)))
+			core->items[i].until = mono_min(core->items[i].until,
+							script_kill_deadline(core, i));
 	keep_word(why, "its lock %s: %s", is_touched ? "is lost" : "cannot be had", text);
 	keep_roughen(core);
 	keep_fail(core, 0, is_touched ? FAILURE_SERVICE : FAILURE_LOCK, why);

@@ -46,6 +46,14 @@ is_untold() { ! is_told; }
 	run ! grep 'resets itself' "$NODES/log"
 }
 
+@test "S5: the record of an agent outlasts a halt with leftovers" {
+	cluster 2 --packages --watchdog 60
+	printf '%s\n' '#!/bin/sh' "[ \$1 != stop ]" | install /dev/stdin script
+	flag_add own --set agent_after_crash=stop --node a --set "external_script=$PWD/script"
+	run ! on a holdfast package stop own
+	on a sh -c 'ls /var/lib/holdfast/packages/*.started'
+}
+
 @test "S5: the next boot stops an agent that is known to act locally, and tells of any other" {
 	cluster 2 --packages --bmc --watchdog 60 --set 'POWER_ON_AFTER_FENCE no' --set 'MEMBER_TIMEOUT 5s'
 	on a holdfast package add link --agent ocf:heartbeat:symlink,link=/etc/holdfast/link,target=/etc/passwd

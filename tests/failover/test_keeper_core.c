@@ -245,7 +245,7 @@ static void five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts(void **s
 	assert_non_null(strstr(stall(60000), "cancel1"));
 	running("halt_script_timeout 5\n" DISK, 1);
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
-	THEN(stall(90000), "");
+	THEN(stall(300000), "");
 	THEN(DONE(1), "clear0");
 	THEN(DONE(0), "release");
 	THEN(stall(90000), "");
@@ -256,6 +256,29 @@ static void five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts(void **s
 	THEN(stall(4000), "cancel1 kill-all");
 	THEN(FAILS(1), "kill1");
 	THEN(stall(2000), "cancel1");
+}
+
+/* S5: a script on disks that cannot reserve could write beside the next holder. */
+static void nothing_prolongs_a_script_after_its_lock_is_lost(void **state)
+{
+	(void)state;
+	running(SCRIPT, 0);
+	core.is_doomed = 1;
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "kill1 [halting]");
+	LOCK(LOCK_LOST);
+	THEN(stall(10000), "cancel1");
+}
+
+static void no_address_puts_off_the_end_of_the_lease(void **state)
+{
+	(void)state;
+	running(ADDRESS, 0);
+	order.stop_by = mono_add_ms(now, 8000);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	THEN(after(4000), "cancel1 kill-all");
+	THEN(FAILS(1), "kill1");
+	THEN(step((struct keep_event){ .kind = KEEP_DONE, .item = 1, .has_added = 1 }), "clear0");
+	THEN(after(10000), "cancel0");
 }
 
 static void after_maintenance_the_mounts_are_checked_first(void **state)
@@ -1143,6 +1166,8 @@ int main(void)
 		cmocka_unit_test(so_does_one_that_has_run_nothing),
 		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
 		cmocka_unit_test(five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts),
+		cmocka_unit_test(nothing_prolongs_a_script_after_its_lock_is_lost),
+		cmocka_unit_test(no_address_puts_off_the_end_of_the_lease),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
 		cmocka_unit_test(a_daemon_outside_its_group_starts_again_inside),
