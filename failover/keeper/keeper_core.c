@@ -10,7 +10,7 @@
 #include "base/timing_cluster.h"
 #include "failover/keeper/keeper_core_parts.h"
 
-enum { VANISHED_MAX = 3, ROUGH_MAX_MS = 10000, LAPSES_MAX = 10, LAPSE_PAUSE_MS = 1000 };
+enum { VANISHED_MAX = 3, ROUGH_MAX_MS = 10000, LAPSE_PAUSE_MS = 1000 };
 
 void keep_init(struct keeper_core *core, const struct package *package)
 {
@@ -69,13 +69,11 @@ const char *keep_name(const struct keeper_core *core, unsigned item, char text[K
 	return text;
 }
 
-static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call);
-
 /* It names the whole limit, so that the text stays the same while the call lasts. */
 static void call_word(const struct keeper_core *core, unsigned item, char text[KEEP_TEXT_BYTES])
 {
 	const enum keep_call call = core->items[item].call;
-	mono_t until = call_deadline(core, item, call);
+	mono_t until = keep_call_deadline(core, item, call);
 	char limit[48] = "";
 
 	if (call == CALL_START && core->run.phase == COPY_STARTING)
@@ -160,13 +158,13 @@ static mono_t script_kill_deadline(const struct keeper_core *core, unsigned item
 }
 
 /* An address waits for clusterd while the lease holds, and ends that wait itself. */
-static mono_t address_deadline(const struct keeper_core *core)
+mono_t keep_address_deadline(const struct keeper_core *core)
 {
 	return keep_after(core, KEEP_DEVICE_MS + timing_lease_ms(TIMING_MEMBER_MAX_MS));
 }
 
 /* Scripts, LVM and fsck have only the limits of the whole package. */
-static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call)
+mono_t keep_call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call)
 {
 	const enum resource_kind kind = keep_kind(core, item);
 	const struct resource *resource;
@@ -184,7 +182,7 @@ static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum 
 	if (call == CALL_START && (kind == RESOURCE_VOLUMES || kind == RESOURCE_FILE_SYSTEM))
 		return MONO_NEVER;
 	if (kind == RESOURCE_ADDRESS && call != CALL_CHECK)
-		return address_deadline(core);
+		return keep_address_deadline(core);
 	if (kind_is_device(kind))
 		return keep_after(core, KEEP_DEVICE_MS);
 	resource = keep_resource(core, item);
@@ -207,7 +205,7 @@ void keep_call(struct keeper_core *core, unsigned item, enum keep_call call)
 	assert(!it->call);
 	core->excused_ms = 0;
 	it->call = call;
-	it->until = call_deadline(core, item, call);
+	it->until = keep_call_deadline(core, item, call);
 	it->is_cancelled = it->is_late = it->has_lapse = 0;
 	/* A check that is asked for from now on follows this call. */
 	it->check_at = MONO_NEVER;
@@ -601,102 +599,12 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 	}
 }
 
-/* A paused machine or a frozen log holds up the calls as well as the keeper. So that time counts against no timeout.
- * The end of the lease or of the lock does not move (S6). And whoever can stall the log must not put off a stop for ever. */
-static void stall_excuse(struct keeper_core *core, int64_t ms)
-{
-	if (!mono_is_never(core->order.stop_by) || core->lock == LOCK_LOST ||
-	    core->excused_ms >= TIMING_MEMBER_MAX_MS)
-		return;
-	core->excused_ms += ms;
-	core->now = mono_add_ms(core->now, ms);
-	core->asked_until = mono_add_ms(core->asked_until, ms);
-	keep_halt_prolong(core, ms);
-	for (unsigned i = 0; i <= core->count; i++)
-		if (core->items[i].call)
-			core->items[i].until = mono_add_ms(core->items[i].until, ms);
-}
-
-/* The wait for an address is none of the call's time, nor of the start's. */
-static void lapses_take(struct keeper_core *core, const struct keep_event *event)
-{
-	for (unsigned i = 1; i <= core->count; i++) {
-		struct keep_item *it = &core->items[i];
-
-		it->has_lapse |= event->lapses[i] == LAPSE_IN_CALL && it->lapses < LAPSES_MAX;
-		if (event->lapses[i] != LAPSE_AWAITED || it->is_cancelled)
-			continue;
-		it->until = mono_add_ms(it->until, mono_diff_ms(core->now, event->now));
-		core->is_counting = 0;
-	}
-}
-
-/* An unmount writes the cache, which may take long. To cut that short loses data and costs the node (S10). */
-static void flushes_prolong(struct keeper_core *core, const struct keep_event *event)
-{
-	if (core->run.is_rough || core->order.is_diskless || !mono_is_never(core->order.stop_by))
-		return;
-	for (unsigned i = 1; i <= core->count; i++)
-		if (event->has_written[i] && core->items[i].call && !core->items[i].is_cancelled)
-			core->items[i].until = call_deadline(core, i, core->items[i].call);
-	/* lockd unmounts what was mounted by hand. But the writer may be one that nobody finds, so this has a limit. */
-	if (event->has_written[0] && core->asked == ACT_RELEASE && !core->run.is_blocked)
-		core->asked_until = mono_min(keep_after(core, KEEP_DEVICE_MS),
-					     mono_add_ms(core->asked_at, 10L * KEEP_DEVICE_MS));
-}
-
-/* The clearing of the package first removes what its scripts have added. Its processes get their whole time after that. */
-static void clearing_prolong(struct keeper_core *core, const struct keep_event *event)
-{
-	struct keep_item *it = &core->items[0];
-
-	if (it->call && !core->added_until.ns)
-		core->added_until = address_deadline(core);
-	core->clears_added = event->has_added && it->call && !it->is_cancelled &&
-			     mono_is_never(core->order.stop_by) &&
-			     !mono_reached(core->now, core->added_until);
-	if (!core->clears_added)
-		return;
-	it->until = keep_after(core, 2 * KEEP_KILL_MS);
-	keep_is_due(core, keep_after(core, KEEP_KILL_MS));
-}
-
-/* The timeout of a start that is ahead of its addresses begins when they have come. */
-static void starts_ahead_prolong(struct keeper_core *core)
-{
-	for (unsigned i = 1; i <= core->count; i++)
-		if (core->items[i].call == CALL_START && !core->items[i].is_cancelled &&
-		    core->run.phase == COPY_STARTING && keep_is_ahead(core, i))
-			core->items[i].until = call_deadline(core, i, CALL_START);
-}
-
-/* The time between the end of a call and a keeper that was away counts neither for the start nor for the halt. */
-static void time_charge(struct keeper_core *core, const struct keep_event *event)
-{
-	const mono_t until = mono_add_ms(event->now, -event->unseen_ms);
-	const mono_t whole = mono_add_ms(event->now, core->package->halt_ms);
-	const int64_t free_ms = keep_awaits_address(core) ? mono_diff_ms(core->now, event->now)
-							  : event->unseen_ms;
-
-	/* Time is given back if another event has come first, and was charged with it. */
-	if (core->is_counting && (event->unseen_ms || mono_before(core->now, until)))
-		core->run.start_spent_ns += until.ns - core->now.ns;
-	if (core->run.start_spent_ns < 0)
-		core->run.start_spent_ns = 0;
-	core->is_counting = 0;
-	/* Several calls may tell of the same time, or of one before the halt. */
-	if (core->run.phase == COPY_HALTING && mono_before(core->run.halt_until, whole))
-		core->run.halt_until = mono_min(mono_add_ms(core->run.halt_until, free_ms), whole);
-}
-
 void keep_step(struct keeper_core *core, const struct keep_event *event, struct keep_out *out)
 {
 	struct keep_run *run = &core->run;
 
 	assert(event->item <= core->count);
-	stall_excuse(core, event->stalled_ms);
-	lapses_take(core, event);
-	time_charge(core, event);
+	keep_time_charge(core, event);
 	core->knows_all = event->kind == KEEP_TIME;
 	core->now = event->now;
 	core->is_frozen = event->is_frozen;
@@ -705,8 +613,7 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	core->doing[0] = '\0';
 	core->out = out;
 	out->count = 0;
-	starts_ahead_prolong(core);
-	flushes_prolong(core, event);
+	keep_calls_prolong(core, event);
 	event_take(core, event);
 	if (run->phase == COPY_HALTED || run->phase == COPY_DETACHED)
 		return;
@@ -721,7 +628,7 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	if (run->phase == COPY_HALTING) {
 		keep_halt_unforked(core, event->unforked_ms);
 		keep_halt_on(core);
-		clearing_prolong(core, event);
+		keep_clearing_prolong(core, event);
 	}
 	for (unsigned i = 0; i <= core->count; i++) {
 		struct keep_item *it = &core->items[i];

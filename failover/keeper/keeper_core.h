@@ -28,7 +28,7 @@ enum { KEEP_ITEMS = PACKAGE_RESOURCES_MAX + 1, KEEP_TEXT_BYTES = 256 };
 /* For so long an agent's checks with OUTCOME_UNREACHED do not count: time enough to restart the daemons. */
 enum { KEEP_EXCUSE_MS = 120000 };
 
-/* The numbers of these four enums are kept in files: only append. */
+/* The numbers of these four enums are kept in files: only append, and leave gaps alone. */
 enum keep_call {
 	CALL_NONE,
 	CALL_DEFER,

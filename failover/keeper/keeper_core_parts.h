@@ -53,6 +53,15 @@ void keep_cancel(struct keeper_core *core, unsigned item);
 /* Is an address being started or stopped? That waits for clusterd and for the network, so no timeout of the package runs. */
 int keep_awaits_address(const struct keeper_core *core);
 
+/* Of a call that begins now; of any wait for an address. */
+mono_t keep_call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call);
+mono_t keep_address_deadline(const struct keeper_core *core);
+
+/* keeper_core_time.c. In each step: while `now` is still that of the last event; before the event is taken; after a halt has gone on. */
+void keep_time_charge(struct keeper_core *core, const struct keep_event *event);
+void keep_calls_prolong(struct keeper_core *core, const struct keep_event *event);
+void keep_clearing_prolong(struct keeper_core *core, const struct keep_event *event);
+
 /* keeper_core_run.c */
 void keep_run_on(struct keeper_core *core);
 void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome outcome,

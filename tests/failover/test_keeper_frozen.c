@@ -2,7 +2,7 @@
  *
  * test_keeper_frozen.c - a keeper's core on a node without quorum, under NO_QUORUM_POLICY freeze.
  *
- * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c
+ * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
  * LINK: tests/failover/keeper_core/story.c
  */
 #include "tests/failover/keeper_core/story.h"

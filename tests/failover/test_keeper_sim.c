@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c
+ * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
  * LINK: tests/failover/keeper_core/story.c
  *
  * test_keeper_sim.c - a keeper's core through random events, under its safety rules.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: keeperclient failover/keeper/memory_io.c failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c
+ * LINK: keeperclient failover/keeper/memory_io.c failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
  *
  * test_memory_io.c - what one keeper hands to the next.
  */
