@@ -16,12 +16,13 @@
 enum { VALUES_BYTES_MAX = 48 * 1024, VALUE_BYTES_MAX = 600, BOOT_DIGITS = 8, DOUBT_RESTS = 4 };
 
 static struct {
-	json_t *up;	    /* by name */
+	json_t *up;	 /* by name */
+	json_t *told_ns; /* by name: when the question was asked whose answer has last told of it */
 	json_t *untold_ns;  /* by name: since when no answer has told of it */
 	json_t *changed_ns; /* by name: when it last went down, or came back */
 	json_t *unrest_ns; /* by name: the first change of those that have followed each other without a rest */
 	json_t *asked; /* names; NULL: no question is open */
-	mono_t again_at;
+	mono_t asked_at, again_at;
 	json_int_t since; /* as in packaged */
 	mono_t joined_at; /* when that has last changed */
 } subnets;
@@ -387,11 +388,18 @@ static int64_t rest_ms(void)
 	return 2 * (int64_t)packaged.world.conf->polling_ms;
 }
 
-static int subnet_is_changing(const char *name)
+/* When its last change will have lasted; 0: there was none. */
+static mono_t subnet_rest_end(const char *name)
 {
 	const mono_t changed = { member_number(subnets.changed_ns, name) };
 
-	return changed.ns && !turn_is_due(mono_add_ms(changed, rest_ms()));
+	return changed.ns ? mono_add_ms(changed, rest_ms()) : changed;
+}
+
+/* Time alone does not show that a change has lasted: this machine or its clusterd may have stood still. A later answer does. */
+static int subnet_is_changing(const char *name)
+{
+	return member_number(subnets.told_ns, name) < subnet_rest_end(name).ns;
 }
 
 static int subnet_flaps(const char *name)
@@ -404,7 +412,7 @@ static int subnet_flaps(const char *name)
 
 static void subnet_changed(const char *name)
 {
-	if (!subnet_is_changing(name))
+	if (mono_reached(clock_now(), subnet_rest_end(name)))
 		json_object_set_new(subnets.unrest_ns, name, json_integer(clock_now().ns));
 	json_object_set_new(subnets.changed_ns, name, json_integer(clock_now().ns));
 }
@@ -436,7 +444,11 @@ static void subnets_answered(void *context, const json_t *answer, const struct e
 		json_t *is = is_told ? told : was;
 
 		packaged.has_changed |= !json_equal(is, was) ||
+					subnet_is_changing(json_string_value(name)) ||
 					is_told == subnet_is_untold(json_string_value(name));
+		if (is_told)
+			json_object_set_new(subnets.told_ns, json_string_value(name),
+					    json_integer(subnets.asked_at.ns));
 		if (is_told)
 			json_object_del(subnets.untold_ns, json_string_value(name));
 		else if (!subnet_is_untold(json_string_value(name)))
@@ -456,7 +468,8 @@ static void subnets_ask(json_t *wanted)
 	struct err err;
 	json_t *value;
 
-	subnets.again_at = mono_add_ms(clock_now(), packaged.world.conf->polling_ms / 2);
+	subnets.asked_at = clock_now();
+	subnets.again_at = mono_add_ms(subnets.asked_at, packaged.world.conf->polling_ms / 2);
 	subnets.asked = json_array();
 	json_object_foreach (wanted, name, value) {
 		json_array_append_new(subnets.asked, json_string(name));
@@ -474,6 +487,7 @@ int subnets_settle(void)
 
 	if (!subnets.up) {
 		subnets.up = json_object();
+		subnets.told_ns = json_object();
 		subnets.untold_ns = json_object();
 		subnets.changed_ns = json_object();
 		subnets.unrest_ns = json_object();
@@ -487,6 +501,9 @@ int subnets_settle(void)
 
 			json_object_set_new(wanted, name, json_true());
 			is_complete &= json_object_get(subnets.up, name) != NULL;
+			if (mono_before(subnets.asked_at, subnet_rest_end(name)))
+				subnets.again_at = mono_min(subnets.again_at,
+							    subnet_rest_end(name));
 		}
 	if (json_object_size(wanted) && !subnets.asked &&
 	    (!is_complete || is_due(subnets.again_at)))
