@@ -12,6 +12,7 @@
 
 #include "base/timing_cluster.h"
 #include "cluster/client/clusterd_client_io.h"
+#include "failover/client/awake_io.h"
 #include "failover/client/copy_text_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
@@ -137,7 +138,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 			       turn_is_due(
 				       mono_add_ms(local->failed_at, package->failure_window_ms)),
 		.lacks = lacks_disk(package, local) ? FAILURE_DISK : FAILURE_NONE,
-		.is_overdue = (uint8_t)turn_is_due(local->overdue_at),
+		.is_overdue = (uint8_t)mono_reached(awake_now(), local->overdue_at),
 		.must_rest = !turn_is_due(mono_add_ms(local->failed_at, REST_MS)),
 	};
 	if (fact->state == COPY_DETACHED)

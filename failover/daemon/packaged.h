@@ -135,7 +135,8 @@ struct local {
 	int has_news; /* its files have changed since the last turn took its facts */
 	struct keeper_order order;
 	struct keeper_report report, told;
-	mono_t failed_at, revive_at, overdue_at;
+	mono_t failed_at, revive_at;
+	mono_t overdue_at; /* by awake_now() */
 	mono_t unread_since,
 		read_at; /* of its order or report, and the next try; 0: both were read */
 	mono_t missed_since, halting_since; /* the two steps of disk_loss_io.c; 0: not begun */

@@ -12,6 +12,7 @@
  *  4. With the first alone the rest may still be committed. The request fails once another write has followed that version.
  */
 #include "base/crc32c.h"
+#include "failover/client/awake_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/machine.h"
 
@@ -203,10 +204,11 @@ static void overdue_watch(const struct plan *plan)
 		if (!waits[p] || package->successor_halt_ms == UINT32_MAX ||
 		    package_guards(package, packaged.world.conf)) {
 			local->overdue_at = MONO_NEVER;
-		} else if (mono_is_never(local->overdue_at)) {
-			local->overdue_at = mono_add_ms(clock_now(), package->successor_halt_ms);
-			turn_at = mono_min(turn_at, local->overdue_at);
+			continue;
 		}
+		if (mono_is_never(local->overdue_at))
+			local->overdue_at = awake_after(package->successor_halt_ms);
+		turn_at = mono_min(turn_at, mono_add_ms(clock_now(), AWAKE_TICK_MS));
 	}
 }
 

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "failover/client/awake_io.h"
 #include "failover/client/permit_io.h"
-#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/unit.h"

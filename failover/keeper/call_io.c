@@ -8,25 +8,22 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include "failover/client/added_io.h"
-#include "failover/keeper/awake_io.h"
+#include "failover/client/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/confine.h"
 
 const struct field call_result_fields[] = {
-	FIELD(struct call_result, pid),
-	FIELD(struct call_result, start),
-	FIELD(struct call_result, outcome),
-	FIELD(struct call_result, ended_at),
-	FIELD(struct call_result, text),
-	FIELD(struct call_result, is_unprepared),
-	{ 0 },
+	FIELD(struct call_result, pid),	    FIELD(struct call_result, start),
+	FIELD(struct call_result, outcome), FIELD(struct call_result, ended_at),
+	FIELD(struct call_result, text),    { 0 },
 };
 
 const struct resource_driver *driver_of(const struct resource *resource)
@@ -366,8 +363,25 @@ static int call_prepare(const struct keeper *keeper, const struct keeper_core *c
 	return 0;
 }
 
+/* A byte for each item, which the keeper shares with its calls. So it needs no room in /run, and tells of a call that hangs. */
+static volatile char *unprepared;
+
+static void unprepared_set(unsigned item, int is_so)
+{
+	if (!unprepared)
+		unprepared = mmap(NULL, KEEP_ITEMS, PROT_READ | PROT_WRITE,
+				  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (unprepared != MAP_FAILED)
+		unprepared[item] = (char)is_so;
+}
+
+int call_is_unprepared(unsigned item)
+{
+	return unprepared && unprepared != MAP_FAILED && unprepared[item];
+}
+
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
-				   unsigned item, int *is_unprepared, struct err *err)
+				   unsigned item, struct err *err)
 {
 	const struct keep_item *it = &core->items[item];
 	const struct resource *resource = &keeper->package->resources[item - 1];
@@ -394,10 +408,11 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	daemons_wait_allow(core, item);
 	if ((it->call == CALL_START || it->call == CALL_PROMOTE) && !keeper->order.is_by_hand)
 		launch_under_lease();
+	unprepared_set(item, 0);
 	rc = driver_call(keeper, resource, it, err);
 	/* A unit is refused before systemd is asked. */
-	*is_unprepared = rc == RC_INTERNAL ||
-			 (rc == RC_UNSUPPORTED && resource->kind == RESOURCE_UNIT);
+	unprepared_set(item, rc && (rc == RC_INTERNAL || launch_was_unable() ||
+				    (rc == RC_UNSUPPORTED && resource->kind == RESOURCE_UNIT)));
 	if (rc == 0 && it->call == CALL_STOP)
 		rc = optional(driver_of(resource)->stop_finish, keeper, resource, err);
 	if (it->call == CALL_STOP && (remains = remains_look(keeper, core, item, rc)))
@@ -437,12 +452,12 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 		int gate)
 {
 	const struct keep_item *it = &core->items[item];
-	struct call_result result = { .pid = child_fork(gate),
-				      .outcome = OUTCOME_FAILED,
-				      .is_unprepared = 1 };
+	struct call_result result = { .outcome = OUTCOME_FAILED };
 	struct err err = { 0 };
 	char is_known;
 
+	unprepared_set(item, 1);
+	result.pid = child_fork(gate);
 	if (result.pid)
 		return result.pid;
 	result.pid = getpid();
@@ -464,7 +479,7 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 		struct keeper own = *keeper;
 
 		own.may_wait = it->call == CALL_STOP && keep_may_drain(core);
-		result.outcome = item ? call_make(&own, core, item, &result.is_unprepared, &err)
+		result.outcome = item ? call_make(&own, core, item, &err)
 				      : package_clear(keeper, core, &err);
 	}
 	if (result.outcome != OUTCOME_DONE)

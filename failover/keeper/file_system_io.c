@@ -20,8 +20,8 @@
 #include <unistd.h>
 
 #include "base/path.h"
+#include "failover/client/awake_io.h"
 #include "failover/client/device_name_io.h"
-#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/source_io.h"

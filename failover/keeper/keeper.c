@@ -10,8 +10,8 @@
  *	holdfast-keeper --after-crash PATH	has the agent of this record ended? Exit as enum crash_finding.
  *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-script.
  */
-#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
+#include "failover/client/awake_io.h"
 #include "failover/client/copy_text_io.h"
 
 #include <errno.h>

@@ -111,6 +111,9 @@ void launch_inside(const char *group);
 /* Wait until this node has a lease, and do so again before each program from now on. */
 void launch_under_lease(void);
 
+/* Has the last launch failed for lack of room or of a process, and not by its program? */
+int launch_was_unable(void);
+
 /* Take a new, empty session keyring. The old one would outlast a change of user (session-keyring(7)). 0, or -1 and errno. */
 int launch_keyring_drop(void);
 
@@ -154,8 +157,7 @@ struct call_result {
 	pid_t pid;
 	uint64_t start; /* of that process; 0 from an earlier version */
 	enum keep_outcome outcome;
-	int is_unprepared; /* a start has failed before its resource was asked */
-	mono_t ended_at;   /* 0: not known */
+	mono_t ended_at; /* 0: not known */
 	char text[KEEP_TEXT_BYTES];
 };
 
@@ -170,6 +172,9 @@ const struct resource_driver *driver_of(const struct resource *resource);
  * know of it. Without that byte it does nothing. Returns its pid, or -1 with errno. */
 pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, unsigned item,
 		int gate);
+
+/* Has the last call of this keeper on that item not got as far as its resource? */
+int call_is_unprepared(unsigned item);
 
 /* SIGKILL to all processes of the package, also to those of its units. It does not wait. */
 void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core);

@@ -413,7 +413,6 @@ static void call_ended(struct keeper_core *core, const struct keep_event *event)
 	struct keep_item *it = &core->items[event->item];
 	const int has_processes = event->has_processes[event->item];
 	const int only_looks = it->call == CALL_CHECK || it->call == CALL_ATTACH;
-	const int is_spared = event->is_unprepared && it->call == CALL_START && !core->run.failure;
 
 	if (event->outcome == OUTCOME_DONE && only_looks && it->is_unconfirmed && it->has_daemon &&
 	    !has_processes) {
@@ -426,8 +425,6 @@ static void call_ended(struct keeper_core *core, const struct keep_event *event)
 	if (event->outcome == OUTCOME_DONE && !(only_looks && it->is_unconfirmed))
 		it->has_daemon = has_processes;
 	call_done(core, event->item, event->outcome, event->text);
-	/* As on a full /run. Nothing has run, so nothing is worth a reset. */
-	core->run.is_spared |= is_spared && core->run.failure;
 }
 
 static void calls_expire(struct keeper_core *core)
@@ -608,6 +605,7 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	core->knows_all = event->kind == KEEP_TIME;
 	core->now = event->now;
 	core->is_frozen = event->is_frozen;
+	core->is_unprepared = event->is_unprepared;
 	core->run.has_inner_lock |= event->has_inner_lock;
 	core->wake = MONO_NEVER;
 	core->doing[0] = '\0';

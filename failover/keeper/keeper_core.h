@@ -152,7 +152,6 @@ struct keep_event {
 	mono_t now;
 	unsigned item;
 	enum keep_outcome outcome;
-	int is_unprepared; /* the call has failed before its resource was asked */
 	int64_t unseen_ms; /* the call had ended so long ago */
 	enum keep_lock lock;
 	int is_ending;	   /* the lock, with the lease */
@@ -167,6 +166,7 @@ struct keep_event {
 	unsigned char lapses[KEEP_ITEMS]; /* in every event: enum keep_lapse */
 	int has_inner_lock;		  /* in every event: a `lock run` has begun in this copy */
 	int has_added;			  /* in every event: an address of cmmodnet may be left */
+	int is_unprepared; /* in every event: a start has not got as far as its resource */
 	int is_frozen; /* in every event: there is no lease, and by NO_QUORUM_POLICY no halt follows */
 	unsigned char has_written
 		[KEEP_ITEMS]; /* likewise: the disk that it stops, since the last event */
@@ -209,6 +209,7 @@ struct keeper_core {
 	enum keep_act asked; /* of the lock, last */
 	int is_doomed;	     /* as in the last KEEP_LOCK */
 	int is_frozen;	     /* as in the last event */
+	int is_unprepared;   /* likewise */
 	int knows_all;	     /* the event is KEEP_TIME, which follows all results */
 	int is_counting;     /* the time, against run_script_timeout */
 	int clears_added; /* item 0 is removing addresses of cmmodnet; until `added_until` at most */

@@ -23,7 +23,7 @@
 
 #include "base/text.h"
 #include "cluster/client/clusterd_client_io.h"
-#include "failover/keeper/awake_io.h"
+#include "failover/client/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 #include "host/file.h"
@@ -170,6 +170,13 @@ void launch_under_lease(void)
 	lease_await();
 }
 
+static int was_unable;
+
+int launch_was_unable(void)
+{
+	return was_unable;
+}
+
 static pid_t child_start(const struct launch *launch, int out, int log, struct err *err)
 {
 	const pid_t parent = getpid();
@@ -178,6 +185,7 @@ static pid_t child_start(const struct launch *launch, int out, int log, struct e
 	pid_t pid;
 
 	lease_await();
+	was_unable = 1;
 	if (pipe2(ends, O_CLOEXEC))
 		return err_set(err, RC_UNSUPPORTED, NULL, "pipe: %s", strerror(errno));
 	pid = fork();
@@ -196,6 +204,7 @@ static pid_t child_start(const struct launch *launch, int out, int log, struct e
 	close(ends[1]);
 	got = read(ends[0], err, sizeof *err);
 	close(ends[0]);
+	was_unable = pid < 0 || (got > 0 && err->rc == RC_INTERNAL);
 	if (pid > 0 && got <= 0)
 		return pid;
 	if (pid > 0)
@@ -245,8 +254,11 @@ static int is_late(pid_t pid, uint32_t limit_ms)
 
 	if (end.fd < 0)
 		return 0;
-	for (int64_t ms; !ready && (ms = mono_left_ms(awake_now(), until)) > 0;)
+	for (int64_t ms; !ready && (ms = mono_left_ms(awake_now(), until)) > 0;) {
 		ready = (int)TEMP_FAILURE_RETRY(poll(&end, 1, (int)MIN(ms, AWAKE_TICK_MS)));
+		if (!ready && limit_ms)
+			log_await();
+	}
 	close(end.fd);
 	return ready == 0 && kill(pid, SIGKILL) == 0;
 }

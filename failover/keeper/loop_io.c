@@ -21,8 +21,8 @@
 
 #include "cluster/client/clusterd_client_io.h"
 #include "failover/client/added_io.h"
+#include "failover/client/awake_io.h"
 #include "failover/client/trace_io.h"
-#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/taken_io.h"
@@ -271,8 +271,10 @@ static void step(struct keep_event event)
 	added_look(&event);
 	processes_look(&event);
 	lapses_look(&event);
-	for (unsigned i = 0; i <= core->count; i++)
+	for (unsigned i = 0; i <= core->count; i++) {
 		event.has_written[i] = (unsigned char)has_written(i);
+		event.is_unprepared |= core->items[i].call == CALL_START && call_is_unprepared(i);
+	}
 	while (has_event) {
 		has_event = 0;
 		event.stalled_ms = awake_stall_take();
@@ -477,7 +479,6 @@ static void call_look(unsigned item)
 		.kind = KEEP_DONE,
 		.item = item,
 		.outcome = result.outcome,
-		.is_unprepared = result.is_unprepared,
 		.unseen_ms = result.ended_at.ns ? mono_diff_ms(result.ended_at, clock_now()) : 0,
 		.text = result.text });
 }

@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include <wordexp.h>
 
-#include "failover/keeper/awake_io.h"
+#include "failover/client/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 

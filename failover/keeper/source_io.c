@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "failover/client/awake_io.h"
 #include "failover/client/device_name_io.h"
-#include "failover/keeper/awake_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/mount_options_wire.h"
 #include "host/clock.h"

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "failover/client/awake_io.h"
 #include "failover/client/permit_io.h"
-#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
 #include "host/clock.h"

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "base/crc32c.h"
+#include "failover/client/awake_io.h"
 #include "failover/client/permit_io.h"
-#include "failover/keeper/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
 #include "host/clock.h"

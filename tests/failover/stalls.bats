@@ -108,3 +108,56 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 	on a sh -c "ls $folder/*.started"
 	is_unharmed
 }
+
+@test "a start that waits for a frozen disk before it asks its agent does not fail fast" {
+	folder_mount
+	flag_agent
+	on a holdfast package add db --node a --set auto_run=no --set node_fail_fast_enabled=yes --agent "ocf:$PWD/agent" \
+		--set run_script_timeout=3 --set "script_log_file=$PWD/db.log"
+	on a fsfreeze --freeze $folder
+	run ! on b holdfast package start db
+	[[ $output == *run_script_timeout* ]]
+	run ! grep 'resets itself' "$NODES/log"
+}
+
+@test "a frozen log is no timeout of the monitor that confirms a stop" {
+	folder_mount
+	program agent 'case $1 in start) touch /run/up ;; monitor) echo looks; [ -e /run/up ] || exit 7 ;;' \
+		'stop) touch began; until [ -e go ]; do sleep 0.1; done; rm -f /run/up ;; esac'
+	on a holdfast package add db --node a --agent "ocf:$PWD/agent" --set agent_monitor_timeout=5
+	nodes ask a package-stop '"name":"db"'
+	eventually test -e began
+	on a fsfreeze --freeze $folder
+	touch go
+	sleep 8
+	on a fsfreeze --unfreeze $folder
+	logged a 'package db has stopped on a'
+	run ! on a grep 'in time' $folder/db.log
+}
+
+@test "a pause does not count against successor_halt_timeout" {
+	program saver "trap 'touch began; until [ -e go ]; do sleep 0.1; done; sleep 1; exit' TERM" 'touch ready' 'while :; do sleep 0.1; done'
+	on a holdfast package add base --node a --set successor_halt_timeout=6 -- sleep 901
+	on a holdfast package add app --node a --set dependency_name=d --set 'dependency_condition=base = up' -- "$PWD/saver"
+	eventually test -e ready
+	nodes ask a package-stop '"name":"base","with_dependants":true'
+	pause_at began
+	logged a 'package base has stopped'
+	grep -m 1 'has stopped' "$NODES/log" | grep 'package app'
+}
+
+subnet_is() { nodes ask a package-here '"name":"db"' | jq -e ".subnets[0].status == \"$1\""; }
+
+@test "nor does it make a short loss of a subnet last" {
+	on a holdfast package add db --node a --node b --set node_fail_fast_enabled=yes --set monitored_subnet=10.13.2.0 -- sleep 901
+	eventually subnet_is up
+	nodes unplug a 2
+	eventually subnet_is down
+	nodes pause a
+	nodes plug a 2
+	sleep 6
+	nodes resume a
+	eventually subnet_is up
+	on a holdfast package start db
+	run ! grep -E 'resets itself|db stops' "$NODES/log"
+}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: keeperclient failover/keeper/call_io.c failover/keeper/awake_io.c
+ * LINK: keeperclient failover/keeper/call_io.c
  *
  * test_call_io.c - what the children of a keeper do, with drivers and control groups faked.
  */
@@ -185,6 +185,11 @@ int added_remove(const char *name, struct err *err)
 	(void)name;
 	seen->removes_first |= !seen->killed[0];
 	return err->rc = removal_rc;
+}
+
+int launch_was_unable(void)
+{
+	return 0;
 }
 
 void launch_under_lease(void)

@@ -2,7 +2,7 @@
  *
  * test_program_io.c - which proof a program waits for, in a package whose guarded disk is /guarded.
  *
- * LINK: keeperclient lockdclient failover/keeper/program_io.c failover/keeper/awake_io.c failover/keeper/needs_io.c
+ * LINK: keeperclient lockdclient failover/keeper/program_io.c failover/keeper/needs_io.c
  */
 #include <setjmp.h>
 #include <stdarg.h>

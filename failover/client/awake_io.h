@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * awake_io.h - the clock for the timeouts of a package. It stands still with this process. Callers: the keeper, and its calls.
+ * awake_io.h - the clock for the timeouts of a package. It stands still with this process. Callers: the keeper, its calls, and packaged.
  *
  * A paused machine or a frozen log holds up the programs of a package, and they are not to blame for that.
  * Whoever waits reads this clock every AWAKE_TICK_MS. So a much longer gap between two readings was a stall.

@@ -2,7 +2,7 @@
  *
  * awake_io.c - see awake_io.h.
  */
-#include "failover/keeper/awake_io.h"
+#include "failover/client/awake_io.h"
 
 #include <sys/param.h>
 
