@@ -351,12 +351,24 @@ static void turn_take(void)
 		refusal_note(NULL);
 }
 
+/* A write waits for a member that stands still. That one may have lost the subnet too, and then a reset gains nothing. */
+static enum turn_action action_now(unsigned p)
+{
+	enum { STALE_MS = 2000 };
+	const int is_stale = mono_diff_ms(writing.sent_at, clock_now()) > STALE_MS;
+
+	return is_stale && turn.is_step[p] && turn.actions[p] == TURN_GIVE_UP &&
+			       turn.facts[p].lacks == FAILURE_NETWORK
+		       ? TURN_STOP
+		       : turn.actions[p];
+}
+
 static void turn_act(void)
 {
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		if (turn.actions[p] && packaged.world.states[p].copies[turn.self].state ==
 					       change.world.states[p].copies[turn.self].state)
-			machine_act(p, turn.actions[p], writing.whys[p]);
+			machine_act(p, action_now(p), writing.whys[p]);
 }
 
 /* ---- requests ---- */

@@ -161,3 +161,16 @@ subnet_is() { nodes ask a package-here '"name":"db"' | jq -e ".subnets[0].status
 	on a holdfast package start db
 	run ! grep -E 'resets itself|db stops' "$NODES/log"
 }
+
+@test "a subnet that is down for all resets no node, though the standby was paused" {
+	on a holdfast package add db --node a --node b --set node_fail_fast_enabled=yes --set monitored_subnet=10.13.2.0 -- sleep 901
+	eventually subnet_is up
+	nodes pause b
+	nodes unplug a 2
+	nodes unplug b 2
+	eventually subnet_is down
+	sleep 9 # the change has lasted after 4 s, and its write is stale 2 s later
+	nodes resume b
+	logged a 'package db has stopped|resets itself'
+	run ! grep 'resets itself' "$NODES/log"
+}
