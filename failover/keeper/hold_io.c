@@ -106,7 +106,7 @@ static void mark_set(enum mark mark)
 		keeper_say("%s", err.text);
 }
 
-/* For a step after which no lockd knows of the disks: it must not begin without its mark. Returns 0, or sets `why`. */
+/* S5: for a step that must not begin without its mark, for the release goes by that. Returns 0, or sets `why`. */
 static int mark_ahead(enum mark mark)
 {
 	if (storage_mark(hold.keeper, NULL, marks[mark], &hold.why))
@@ -231,6 +231,7 @@ static void lockd_ask(const char *wish)
 
 static void granted(const json_t *line)
 {
+	const enum mark mark = hold.wish == WISH_DETACH ? MARK_DETACHED : MARK_HELD;
 	const json_t *disk;
 	size_t i;
 
@@ -246,13 +247,16 @@ static void granted(const json_t *line)
 	hold.is_unreserved = member_is_true(line, "unreserved");
 	if (caches_stay()) {
 		end_as(HOLD_LOST);
-	} else if (hold.wish != WISH_DETACH) {
-		mark_set(MARK_HELD);
-		hold.state = HOLD_HELD;
-	} else if (mark_ahead(MARK_DETACHED)) {
-		try_in(ORDER_MS);
-	} else {
+	} else if (hold.mark != mark && mark_ahead(mark)) {
+		/* What runs already waits for room. What has not begun may find it on another node. */
+		if (hold.mark == MARK_NONE && hold.wish == WISH_HOLD)
+			end_as(HOLD_LOST);
+		else
+			try_in(ORDER_MS);
+	} else if (hold.wish == WISH_DETACH) {
 		lockd_ask("detach");
+	} else {
+		hold.state = HOLD_HELD;
 	}
 }
 

@@ -309,6 +309,38 @@ static void no_disk_leaves_the_care_of_lockd_without_a_mark(void **state)
 	is_full = 0;
 }
 
+/* S5: a release without the mark would leave dirty pages unwritten, if lockd is away. */
+static void no_lock_is_held_without_its_mark(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static struct cluster_conf conf = { .guards_count = 1, .guards[0].lock = "db" };
+	static const struct keeper keeper = { .package = &package,
+					      .conf = &conf,
+					      .group = "group" };
+	static const struct {
+		const char *mark, *wish;
+		enum hold_state state;
+	} cases[] = { { "", "\"hold\"", HOLD_LOST },
+		      { "detached", "\"hold\"", HOLD_WAITING },
+		      { "held", "\"resume\"", HOLD_HELD } };
+	struct err why;
+
+	(void)state;
+	is_full = 1;
+	is_mounted = 0;
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		int client;
+
+		snprintf(mark, sizeof mark, "%s", cases[i].mark);
+		assert_int_equal(hold_begin(&keeper, &why), 0);
+		client = request_await(HOLD_WAITING, cases[i].wish);
+		dprintf(client, "{\"v\":1,\"progress\":\"granted\"}\n");
+		assert_int_equal(news_await(), cases[i].state);
+		close(client);
+	}
+	is_full = 0;
+}
+
 /* S11: this keeper may be killed before it has written down that something is left. */
 static void the_mark_outlasts_a_revocation(void **state)
 {
@@ -398,6 +430,7 @@ int main(void)
 		cmocka_unit_test(only_the_first_keeper_takes_disks_by_hand),
 		cmocka_unit_test(the_next_keeper_only_resumes),
 		cmocka_unit_test(no_disk_leaves_the_care_of_lockd_without_a_mark),
+		cmocka_unit_test(no_lock_is_held_without_its_mark),
 		cmocka_unit_test(the_mark_outlasts_a_revocation),
 		cmocka_unit_test(a_free_that_hangs_holds_up_no_revocation),
 		cmocka_unit_test(a_loop_device_bars_the_lock),
