@@ -233,6 +233,9 @@ void keep_init(struct keeper_core *core, const struct package *package);
 void keep_step(struct keeper_core *core, const struct keep_event *event, struct keep_out *out);
 mono_t keep_deadline(const struct keeper_core *core);
 
+/* May a timeout be running? Then the next event must tell of any stall. */
+int keep_is_timed(const struct keeper_core *core);
+
 /* For the report. */
 enum copy_state keep_state(const struct keeper_core *core);
 int keep_is_unleased(const struct keeper_core *core); /* some of it may outlast the lease */

@@ -18,9 +18,22 @@ static void stall_excuse(struct keeper_core *core, int64_t ms)
 	core->now = mono_add_ms(core->now, ms);
 	core->asked_until = mono_add_ms(core->asked_until, ms);
 	keep_halt_prolong(core, ms);
+	for (unsigned i = 0; i <= core->count; i++) {
+		struct keep_item *it = &core->items[i];
+
+		if (it->call)
+			it->until = mono_add_ms(it->until, ms);
+		if (it->excused_until.ns)
+			it->excused_until = mono_add_ms(it->excused_until, ms);
+	}
+}
+
+int keep_is_timed(const struct keeper_core *core)
+{
 	for (unsigned i = 0; i <= core->count; i++)
-		if (core->items[i].call)
-			core->items[i].until = mono_add_ms(core->items[i].until, ms);
+		if (core->items[i].call || core->items[i].excused_until.ns)
+			return 1;
+	return core->is_counting || core->run.phase == COPY_HALTING;
 }
 
 /* The wait for an address is none of the call's time, nor of the start's. */

@@ -643,11 +643,11 @@ static int files_are_removed(void)
 static void news_await(mono_t wake)
 {
 	const int64_t ms = mono_left_ms(clock_now(), wake);
-	int has_call = 0, is_timed;
+	const int is_timed = keep_is_timed(core);
+	int has_call = 0;
 
 	for (unsigned i = 0; i <= core->count; i++)
 		has_call |= core->items[i].call != CALL_NONE;
-	is_timed = has_call || core->is_counting || core->run.phase == COPY_HALTING;
 	if (poll(fds, FD_ITEMS + 2 * (core->count + 1),
 		 (int)(is_timed ? MIN(ms, AWAKE_TICK_MS) : ms)) == 0 &&
 	    has_call)

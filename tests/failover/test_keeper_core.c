@@ -796,6 +796,19 @@ static void a_check_without_the_daemons_is_excused_for_a_while(void **state)
 	THEN(ends(1, OUTCOME_UNREACHED), "[failing]");
 }
 
+static void a_stall_uses_up_no_excuse(void **state)
+{
+	(void)state;
+	running(AGENT "agent_monitor_interval 100\n", 0);
+	THEN(after(100000), "check1");
+	THEN(ends(1, OUTCOME_UNREACHED), "");
+	assert_true(keep_is_timed(&core));
+	THEN(stall(KEEP_EXCUSE_MS), "check1");
+	THEN(ends(1, OUTCOME_UNREACHED), "");
+	THEN(after(KEEP_EXCUSE_MS), "check1");
+	THEN(ends(1, OUTCOME_UNREACHED), "[failing]");
+}
+
 static void what_is_given_back_is_unleased_until_it_is_attached(void **state)
 {
 	(void)state;
@@ -1196,6 +1209,7 @@ int main(void)
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
 		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),
+		cmocka_unit_test(a_stall_uses_up_no_excuse),
 		cmocka_unit_test(what_is_given_back_is_unleased_until_it_is_attached),
 		cmocka_unit_test(an_address_is_detached_until_its_attach_succeeds),
 		cmocka_unit_test(a_lapse_excuses_ten_failures_and_no_leftovers),
