@@ -139,7 +139,7 @@ struct local {
 	mono_t overdue_at; /* by awake_now() */
 	mono_t unread_since,
 		read_at; /* of its order or report, and the next try; 0: both were read */
-	mono_t missed_since, halting_since; /* the two steps of disk_loss_io.c; 0: not begun */
+	mono_t missed_since, halting_since; /* of disk_loss_io.c, by awake_now(); 0: not begun */
 	uv_work_t killing;
 	int is_killed;
 	int is_misfit;	       /* it stays detached, and that was told */
@@ -281,6 +281,9 @@ uint16_t turn_waiting(void);
 
 /* Has the moment come? If not, there will be a turn then. */
 int turn_is_due(mono_t when);
+
+/* The same for a moment of awake_now(). */
+int turn_is_due_awake(mono_t when);
 
 /* A request, worked out on a copy of the world. That is repeated until its write goes through. */
 struct change {

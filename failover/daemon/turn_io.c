@@ -79,6 +79,14 @@ int turn_is_due(mono_t when)
 	return 0;
 }
 
+int turn_is_due_awake(mono_t when)
+{
+	if (mono_reached(awake_now(), when))
+		return 1;
+	turn_at = mono_min(turn_at, mono_add_ms(clock_now(), AWAKE_TICK_MS));
+	return 0;
+}
+
 /* ---- writing ---- */
 
 /* Nothing else would show that the log is out of date about this node. NULL: it is not. */
@@ -351,24 +359,34 @@ static void turn_take(void)
 		refusal_note(NULL);
 }
 
-/* A write waits for a member that stands still. That one may have lost the subnet too, and then a reset gains nothing. */
+/* A write may wait long for a member that stands still, and a reset may gain nothing by then. */
 static enum turn_action action_now(unsigned p)
 {
 	enum { STALE_MS = 2000 };
-	const int is_stale = mono_diff_ms(writing.sent_at, clock_now()) > STALE_MS;
+	const struct turn_fact *fact = &turn.facts[p];
 
-	return is_stale && turn.is_step[p] && turn.actions[p] == TURN_GIVE_UP &&
-			       turn.facts[p].lacks == FAILURE_NETWORK
-		       ? TURN_STOP
-		       : turn.actions[p];
+	if (turn.actions[p] != TURN_GIVE_UP)
+		return turn.actions[p];
+	/* The stop has gone on. The next turn judges its outcome. */
+	if (fact->state == COPY_BLOCKED &&
+	    machine_state_of(machine_local(packaged.world.packages[p]->name)) != COPY_BLOCKED)
+		return TURN_NOTHING;
+	/* That member may have lost the subnet too. */
+	if (turn.is_step[p] && fact->lacks == FAILURE_NETWORK &&
+	    mono_diff_ms(writing.sent_at, clock_now()) > STALE_MS)
+		return TURN_STOP;
+	return TURN_GIVE_UP;
 }
 
 static void turn_act(void)
 {
-	FOR_EACH_PACKAGE (p, &packaged.world)
-		if (turn.actions[p] && packaged.world.states[p].copies[turn.self].state ==
-					       change.world.states[p].copies[turn.self].state)
-			machine_act(p, action_now(p), writing.whys[p]);
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		const enum turn_action action = action_now(p);
+
+		if (action && packaged.world.states[p].copies[turn.self].state ==
+				      change.world.states[p].copies[turn.self].state)
+			machine_act(p, action, writing.whys[p]);
+	}
 }
 
 /* ---- requests ---- */

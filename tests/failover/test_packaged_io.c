@@ -699,6 +699,63 @@ static void no_order_overwrites_a_stop_by_hand(void **state)
 	db->order.is_by_hand = 0;
 }
 
+/* A write may wait long for a member. */
+static void no_reset_follows_a_stop_that_has_ended_during_the_write(void **state)
+{
+	struct copy *copy = &packaged.world.states[0].copies[1];
+
+	(void)state;
+	copy_runs();
+	db->order.wanted = COPY_HALTED;
+	db->report.state = copy->state = COPY_BLOCKED;
+	packaged.epoch++;
+	turn_settle();
+	assert_true(written.copies[1].state == COPY_BLOCKED);
+	db->report.state = COPY_HALTED;
+	put_answer(NULL);
+	turn_settle();
+	assert_false(machine_gives_up());
+	*copy = (struct copy){ 0 };
+}
+
+/* No turn can follow, so packaged itself keeps the order. */
+static void a_halt_without_the_log_stops_dependants_first(void **state)
+{
+	static const char text[] = "package_name web\nnode_name a\ndependency_name d\n"
+				   "dependency_condition db = up\n";
+	static struct package web;
+	struct local *user = machine_local("web");
+	char path[PATH_MAX];
+	struct err err;
+
+	(void)state;
+	assert_int_equal(package_read(&web, "web", text, strlen(text), &err), 0);
+	lease_renew(3600000);
+	copy_runs();
+	packaged.epoch++;
+	packaged.has_changed = 1;
+	packaged.modes[1] = TABLE_WAITING;
+	turn_settle();
+	assert_true(turn_is_writing());
+	packaged.world.packages[1] = &web;
+	mkdir(keeper_path(path, "web", ""), 0700);
+	user->has_keeper = packaged.is_halting = 1;
+	user->order = db->order;
+	user->report = db->report;
+	ahead_ms = 3 * conf.member_ms;
+	machine_settle();
+	assert_int_equal(user->order.wanted, COPY_HALTED);
+	assert_int_equal(db->order.wanted, COPY_RUNNING);
+	user->has_keeper = 0;
+	machine_settle();
+	assert_int_equal(db->order.wanted, COPY_HALTED);
+	ahead_ms = packaged.is_halting = 0;
+	packaged.modes[1] = TABLE_SERVING;
+	packaged.world.packages[1] = NULL;
+	unlink(keeper_path(path, "web", "order"));
+	assert_int_equal(rmdir(keeper_path(path, "web", "")), 0);
+}
+
 /* One turn may have both. The last test, for there is no way back. */
 static void nothing_goes_up_once_the_node_has_given_up(void **state)
 {
@@ -743,7 +800,7 @@ static const char *disk_loss_after(uint32_t ms, enum copy_state state)
 static void a_lost_disk_counts_while_another_node_has_it(void **state)
 {
 	struct copy *other = &packaged.world.states[0].copies[2];
-	const uint32_t ms = package.disk_ms;
+	const uint32_t ms = package.disk_ms = 1000;
 
 	(void)state;
 	conf.nodes[2].name = "b";
@@ -755,6 +812,10 @@ static void a_lost_disk_counts_while_another_node_has_it(void **state)
 	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "");
 	other->lacks = FAILURE_NONE;
 	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "");
+	/* Half of the time is left, and a pause takes none of it. */
+	assert_string_equal(disk_loss_after(ms / 2, COPY_RUNNING), "");
+	clock_sleep_until(mono_add_ms(clock_now(), ms));
+	assert_string_equal(disk_loss_after(0, COPY_RUNNING), "");
 	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "lacks");
 	assert_string_equal(disk_loss_after(ms, COPY_HALTING), "lacks");
 	assert_string_equal(disk_loss_after(ms, COPY_HALTING), "diskless");
@@ -806,6 +867,28 @@ static void a_file_that_cannot_be_read_may_be_another(void **state)
 	assert_int_equal(mkdir(keeper_path(path, "db", "text"), 0700), 0);
 	assert_true(machine_is_outdated(&package));
 	rmdir(path);
+}
+
+/* S5: its keeper has taken the disks away by a file in which the agent was harmless. */
+static void a_revoked_copy_of_another_file_may_have_left_something(void **state)
+{
+	static const char text[] =
+		"package_name db\nnode_name a\nagent_name x\nagent_type ocf:p:x\n";
+	static struct package newer;
+	struct turn_fact fact;
+	struct err err;
+
+	(void)state;
+	assert_int_equal(package_read(&newer, "db", text, strlen(text), &err), 0);
+	packaged.world.packages[0] = &newer;
+	assert_int_equal(keeper_file_put("db", "text", packaged.texts[0]), 0);
+	copy_runs();
+	machine_fact(0, &fact);
+	assert_false(fact.has_leftovers);
+	db->report = (struct keeper_report){ .is_left = 1 };
+	machine_fact(0, &fact);
+	assert_true(fact.has_leftovers);
+	packaged.world.packages[0] = &package;
 }
 
 static void a_revoked_copy_counts_before_the_log_knows_of_it(void **state)
@@ -908,11 +991,14 @@ int main(void)
 		cmocka_unit_test(no_copy_is_adopted_beside_cmmodnet),
 		cmocka_unit_test(no_order_overwrites_a_stop_by_hand),
 		cmocka_unit_test(a_failed_stop_by_hand_needs_a_new_word),
+		cmocka_unit_test(no_reset_follows_a_stop_that_has_ended_during_the_write),
+		cmocka_unit_test(a_halt_without_the_log_stops_dependants_first),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 		cmocka_unit_test(the_lease_stays_once_the_node_has_given_up),
 		cmocka_unit_test(a_lost_disk_counts_while_another_node_has_it),
 		cmocka_unit_test(a_report_of_leftovers_stays_until_they_are_noted),
 		cmocka_unit_test(a_file_that_cannot_be_read_may_be_another),
+		cmocka_unit_test(a_revoked_copy_of_another_file_may_have_left_something),
 		cmocka_unit_test(a_revoked_copy_counts_before_the_log_knows_of_it),
 		cmocka_unit_test(no_member_of_an_order_or_a_report_is_lost),
 	};
