@@ -194,9 +194,14 @@ static int answer_await(struct rpc_client *client, mono_t deadline, json_t **ans
 	return rc;
 }
 
-int admin_try(struct admin *admin, unsigned node, const char *op, json_t *fields, json_t **answer)
+/* `what`: NULL, or the words for a long wait. */
+static int request_make(struct admin *admin, unsigned node, const char *op, json_t *fields,
+			const char *what, json_t **answer)
 {
-	const mono_t deadline = mono_add_ms(clock_now(), wait_ms(admin));
+	enum { SILENT_MS = 5000 };
+	const mono_t deadline = admin_deadline(admin);
+	const mono_t tell_at = what ? mono_min(deadline, mono_add_ms(clock_now(), SILENT_MS))
+				    : deadline;
 	struct rpc_client *client = NULL;
 	int rc = rpc_client_open(&client, &clusterd_daemon, NULL, deadline, &admin->err);
 	json_int_t id;
@@ -207,9 +212,26 @@ int admin_try(struct admin *admin, unsigned node, const char *op, json_t *fields
 		return rc;
 	}
 	rc = rpc_client_post(client, op, addressed(admin, node, fields), &id, &admin->err)
-		     ?: answer_await(client, deadline, answer, &admin->err);
+		     ?: answer_await(client, tell_at, answer, &admin->err);
+	if (rc == RC_TIMEOUT && !*answer && mono_before(tell_at, deadline)) {
+		admin_say(admin, "waiting", "Waiting for %s ...", what);
+		rc = answer_await(client, deadline, answer, &admin->err);
+	}
 	rpc_client_close(client);
 	return rc;
+}
+
+int admin_try(struct admin *admin, unsigned node, const char *op, json_t *fields, json_t **answer)
+{
+	return request_make(admin, node, op, fields, NULL, answer);
+}
+
+int admin_ask_aloud(struct admin *admin, unsigned node, const char *op, json_t *fields,
+		    const char *what)
+{
+	json_auto_t *answer = NULL;
+
+	return request_make(admin, node, op, fields, what, &answer);
 }
 
 enum { REASON_MS = 10000 }; /* beyond its "wait_ms", for a node to tell what it waits for */

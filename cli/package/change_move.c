@@ -201,10 +201,15 @@ static int target_check(struct admin *admin, const json_t *survey, const json_t 
 	    !is_quiet_to_validate(public_read(survey, name)) ||
 	    admin_choose(admin, &node, 1, 0, &target) ||
 	    admin_ask(admin, 0, "package-config", json_pack("{s:s}", "name", name), &config) ||
-	    admin_ask(admin, nodes_after(target, 0), "package-validate",
-		      json_pack("{s:s}", "text", member_text(config, "text")), NULL) != RC_CONFIG)
+	    probe_validate(admin, nodes_after(target, 0), name,
+			   json_string(member_text(config, "text"))) == 0)
 		return 0;
 	why = admin->err;
+	if (why.rc != RC_CONFIG) {
+		admin_say(admin, "warning", "warning: package %s was not checked on %s: %s", name,
+			  node, why.text);
+		return 0;
+	}
 	return ADMIN_FAIL(admin, RC_STATE, "mend that first",
 			  "package %s: cannot move now (on %s, %s)", name, node, why.text);
 }

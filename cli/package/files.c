@@ -409,15 +409,9 @@ static int node_validate(struct admin *admin, unsigned node)
 		if (cm_given.is_verbose)
 			admin_say(admin, "checking", "Validating package %s on %s.", package->name,
 				  admin->names[node]);
-		if (admin_ask(admin, node, "package-validate",
-			      json_pack("{s:o}", "text", text_json(package)), NULL) == 0)
+		if (probe_validate(admin, node, package->name, text_json(package)) == 0)
 			continue;
 		why = admin->err;
-		if (why.rc == RC_TIMEOUT)
-			err_set(&why, why.rc,
-				"see what its scripts, disks or units wait for there, or give "
-				"--timeout more",
-				"its validation has not finished in time");
 		if (nodes_have(admin_listed(admin, "members"), node) || !rc_is_curable(why.rc))
 			return ADMIN_FAIL(admin, why.rc, why.next, "package %s on %s: %s",
 					  package->name, admin->names[node], why.text);

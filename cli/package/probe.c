@@ -78,6 +78,22 @@ int probe_applied(struct admin *admin, const char *name)
 			   json_pack("{s:s}", "name", name));
 }
 
+int probe_validate(struct admin *admin, unsigned node, const char *name, json_t *text)
+{
+	char what[ADMIN_NAMES_BYTES];
+	int rc;
+
+	snprintf(what, sizeof what, "%s to validate package %s", admin->names[node], name);
+	rc = admin_ask_aloud(admin, node, "package-validate", json_pack("{s:o}", "text", text),
+			     what);
+	if (rc != RC_TIMEOUT)
+		return rc;
+	return ADMIN_FAIL(admin, rc,
+			  "see what its scripts, disks or units wait for there, or give "
+			  "--timeout more",
+			  "its validation has not finished in time");
+}
+
 int probe_step(struct admin *admin, const json_t *step)
 {
 	const char *name = member_text(step, "package"), *node = member_text(step, "node");

@@ -17,6 +17,9 @@ int probe_file(struct admin *admin, const struct package *package);
 /* For a package of the cluster. Only members are asked, so that no start waits for a dead node. */
 int probe_applied(struct admin *admin, const char *name);
 
+/* Let a node validate the file `text` (taken) of a package. Returns 0, or any rc with admin->err; RC_CONFIG: it could not start there. */
+int probe_validate(struct admin *admin, unsigned node, const char *name, json_t *text);
+
 /* For a step of a move: would the control script on its node fail it? */
 int probe_step(struct admin *admin, const json_t *step);
 

@@ -534,3 +534,12 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package stop rests
 	package remove -y rests
 }
+
+@test "a validation that hangs is told of, and refuses no move" {
+	package add waits --node a --node b -- sleep 3603
+	printf '%s\n' '#!/bin/sh' 'exec sleep 20' | install /dev/stdin hangs
+	on b mount --bind "$PWD/hangs" "$HOLDFAST_BIN/holdfast-keeper"
+	run package move --preview --timeout 7 waits b
+	on b umount --lazy "$HOLDFAST_BIN/holdfast-keeper"
+	[[ $output == *'Waiting for b to validate package waits'*'waits was not checked on b'*'Would start waits on b'* ]]
+}
