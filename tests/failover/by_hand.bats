@@ -212,6 +212,26 @@ load disks
 	run ! on a pgrep -xf 'sleep 901'
 }
 
+@test "S5: or if a command has got its lock meanwhile, and keeps it without the daemons" {
+	cluster 2 --packages --bmc --set 'NO_QUORUM_POLICY freeze'
+	on a holdfast package add db --set auto_run=no -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	nodes power off b
+	nodes stop a clusterd
+	command_freezes() {
+		nodes start a clusterd
+		await a 'all(.nodes[1].channels[]; .state == "down")'
+		on a cmruncl -n a --yes </dev/null
+		on a setsid --fork holdfast lock run db -- sh -c ': >began; exec sleep 901' &>/dev/null
+		eventually test -e began
+		nodes kill a lockd clusterd
+	}
+	{ asked 'this risk' && echo y && asked 'power of b' && command_freezes >&2 && echo y; } |
+		typed_into a 'holdfast package break-glass db'
+	grep 'lock db: is still held on this node' said
+}
+
 @test "break-glass without clusterd cuts no node that has started during its question" {
 	cluster 2 --packages --bmc --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900

@@ -24,6 +24,27 @@ teardown_file() { box_down; }
 	await 'halted start here none ended*No such file*'
 }
 
+# In maintenance no stop follows a failed check, so nothing else would end what that has started.
+monitor_hangs() {
+	script agent 'case $1 in start) : >up ;; stop) rm -f up ;;' "monitor) [ -e up ] || exit 7; if rm hang; then $1; fi ;; esac"
+	start 'agent_name x' "agent_type ocf:$T/agent" 'agent_monitor_interval 0.1' "agent_monitor_timeout $2"
+	await 'running*'
+	ask tell running maintained=1
+	: >"$T/hang"
+	eventually pid_of 'sleep 1041'
+}
+
+@test "a monitor that times out ends with its children" {
+	monitor_hangs 'sleep 1041 & wait' 5
+	eventually is_gone 'sleep 1041'
+}
+
+@test "a monitor ends with its call" {
+	monitor_hangs 'exec sleep 1041' 600
+	call_kill
+	eventually is_gone 'sleep 1041'
+}
+
 @test "what an OCF agent makes is closed to others, as under Pacemaker" {
 	agent good 'umask >mask; kill "$(<pid)"'
 	start 'agent_name x' 'agent_type ocf:test:good'

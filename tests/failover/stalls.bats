@@ -95,6 +95,22 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 	is_unharmed
 }
 
+@test "nor of a service that prints while it saves" {
+	folder_mount
+	program saver "trap 'touch began; until [ -e go ]; do sleep 0.1; done; echo saves; sleep 0.5; touch saved; exit' TERM" \
+		'touch ready' 'while :; do sleep 0.1; done'
+	on a holdfast package add db --node a --set service_halt_timeout=6 -- "$PWD/saver"
+	eventually test -e ready
+	nodes ask a package-stop '"name":"db"'
+	eventually test -e began
+	on a fsfreeze --freeze $folder
+	touch go
+	sleep 8
+	on a fsfreeze --unfreeze $folder
+	logged a 'package db has stopped on a'
+	[ -e saved ]
+}
+
 @test "a record on a frozen disk does not block a stop, and the next start has its own" {
 	folder_mount
 	flag_agent
