@@ -1,0 +1,286 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * test_keeper_time.c - which time a keeper counts against the timeouts of its package, as stories.
+ *
+ * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: tests/failover/keeper_core/story.c
+ */
+#include "tests/failover/keeper_core/story.h"
+
+static void what_is_ahead_of_its_address_neither_times_out_nor_fails(void **state)
+{
+	(void)state;
+	for (int has_started = 0; has_started < 2; has_started++) {
+		begin(ADDRESS SERVICE, 1, 0);
+		THEN(LOCK(LOCK_HELD), "defer1");
+		THEN(DONE(1), "start2");
+		THEN(after(3600000), "");
+		if (has_started)
+			DONE(2);
+		THEN(has_started ? DIES(2) : FAILS(2), "stop2");
+		THEN(DONE(2), "");
+		THEN(tell(COPY_RUNNING, PROVEN_ADDRESSES), "start1");
+		THEN(DONE(1), "start2");
+		THEN(DONE(2), "[running]");
+		THEN(DIES(2), "[failing]");
+	}
+}
+
+static void a_halt_gets_no_more_time_back_than_it_had(void **state)
+{
+	(void)state;
+	running("halt_script_timeout 5\n" DISK SERVICE, 0);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop2 [halting]");
+	THEN(after(4000), "");
+	THEN(step((struct keep_event){ .kind = KEEP_DONE, .item = 2, .unseen_ms = 60000 }),
+	     "stop1");
+	assert_int_equal(mono_left_ms(now, core.run.halt_until), 5000);
+}
+
+static void an_order_to_a_keeper_that_was_away_makes_no_start_late(void **state)
+{
+	(void)state;
+	begin("run_script_timeout 3\n" SCRIPT SERVICE, 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	now = mono_add_ms(now, 9000);
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "");
+	THEN(step((struct keep_event){ .kind = KEEP_DONE, .item = 1, .unseen_ms = 8000 }),
+	     "start2");
+	THEN(after(1999), "");
+	THEN(after(1), "cancel2 [halting]");
+}
+
+static const char *stall(int64_t ms)
+{
+	now = mono_add_ms(now, ms);
+	return step((struct keep_event){ .stalled_ms = ms });
+}
+
+static void five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts(void **state)
+{
+	(void)state;
+	begin("run_script_timeout 5\n" SERVICE "service_start_timeout 5\n", 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	for (int i = 0; i < 5; i++)
+		THEN(stall(60000), "");
+	assert_non_null(strstr(stall(60000), "cancel1"));
+	running("halt_script_timeout 5\n" DISK, 1);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	THEN(stall(300000), "");
+	THEN(DONE(1), "clear0");
+	THEN(DONE(0), "release");
+	THEN(stall(90000), "");
+	assert_int_equal(core.run.halt_failure, FAILURE_NONE);
+	running(DISK, 1);
+	order.stop_by = mono_add_ms(now, 8000);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	THEN(stall(4000), "cancel1 kill-all");
+	THEN(FAILS(1), "kill1");
+	THEN(stall(2000), "cancel1");
+}
+
+/* S5: a script on disks that cannot reserve could write beside the next holder. */
+static void nothing_prolongs_a_script_after_its_lock_is_lost(void **state)
+{
+	(void)state;
+	running(SCRIPT, 0);
+	core.is_doomed = 1;
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "kill1 [halting]");
+	LOCK(LOCK_LOST);
+	THEN(stall(10000), "cancel1");
+}
+
+static void no_address_puts_off_the_end_of_the_lease(void **state)
+{
+	(void)state;
+	running(ADDRESS, 0);
+	order.stop_by = mono_add_ms(now, 8000);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	THEN(after(4000), "cancel1 kill-all");
+	THEN(FAILS(1), "kill1");
+	THEN(step((struct keep_event){ .kind = KEEP_DONE, .item = 1, .has_added = 1 }), "clear0");
+	THEN(after(10000), "cancel0");
+}
+
+static void an_address_that_is_held_up_is_no_timeout(void **state)
+{
+	(void)state;
+	begin("run_script_timeout 10\nhalt_script_timeout 10\nexternal_pre_script /p\n" ADDRESS
+		      SCRIPT,
+	      1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(DONE(1), "start2");
+	THEN(after(120000), "");
+	THEN(DONE(2), "start3");
+	THEN(after(9999), "");
+	THEN(DONE(3), "[running]");
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop3 [halting]");
+	THEN(after(4000), "");
+	THEN(DONE(3), "stop2");
+	THEN(after(120000), "");
+	THEN(DONE(2), "stop1");
+	THEN(after(5999), "");
+	assert_int_equal(core.run.halt_failure, FAILURE_NONE);
+	after(1);
+	assert_int_equal(core.run.halt_failure, FAILURE_HALT_TIMEOUT);
+}
+
+static const char *after_with_added(int64_t ms)
+{
+	now = mono_add_ms(now, ms);
+	return step((struct keep_event){ .has_added = 1 });
+}
+
+static void nor_is_an_address_of_cmmodnet(void **state)
+{
+	(void)state;
+	for (int stays = 0; stays < 2; stays++) {
+		int looks = 0;
+
+		running("halt_script_timeout 15\n" SCRIPT, 0);
+		THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+		THEN(step((struct keep_event){ .kind = KEEP_DONE, .item = 1, .has_added = 1 }),
+		     "clear0");
+		while (looks < (stays ? 1000 : 6) && !*after_with_added(10000))
+			looks++;
+		assert_true(stays ? looks > 60 && looks < 1000 : looks == 6);
+		if (stays)
+			continue;
+		THEN(after(10000), "");
+		assert_int_equal(core.run.halt_failure, FAILURE_NONE);
+		assert_non_null(strstr(after(10000), "cancel0"));
+	}
+}
+
+static void waiting_for_proof_is_not_timed(void **state)
+{
+	(void)state;
+	begin("run_script_timeout 10\n" SCRIPT, 0, 0);
+	THEN(after(60000), "");
+	THEN(LOCK(LOCK_HELD), "");
+	THEN(after(60000), "");
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "start1");
+	THEN(after(9999), "");
+	THEN(after(1), "cancel1 [halting]");
+	THEN(ends(1, OUTCOME_VANISHED), "clear1");
+	assert_int_equal(core.run.failure, FAILURE_START_TIMEOUT);
+}
+
+static void an_unmount_has_time_for_as_long_as_its_disk_writes(void **state)
+{
+	(void)state;
+	running(DISK, 1);
+	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
+	for (int i = 0; i < 5; i++) {
+		THEN(after(50000), "");
+		THEN(step((struct keep_event){ .kind = KEEP_TIME, .has_written[1] = 1 }), "");
+	}
+	THEN(after(60000), "cancel1");
+	/* Not beyond the lease. */
+	running(DISK, 0);
+	order.stop_by = mono_add_ms(now, 600000);
+	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
+	THEN(after(50000), "");
+	THEN(step((struct keep_event){ .kind = KEEP_TIME, .has_written[1] = 1 }), "");
+	THEN(after(10000), "cancel1");
+}
+
+static void so_has_a_release_for_ten_minutes(void **state)
+{
+	(void)state;
+	running(DISK, 1);
+	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
+	THEN(DONE(1), "clear0");
+	THEN(DONE(0), "release");
+	THEN(LOCK(LOCK_PENDING), "");
+	for (int i = 0; i < 11; i++) {
+		THEN(after(50000), "");
+		THEN(step((struct keep_event){ .kind = KEEP_TIME, .has_written[0] = 1 }), "");
+	}
+	THEN(after(50000), "revoke");
+}
+
+static void a_check_without_the_daemons_is_excused_for_a_while(void **state)
+{
+	(void)state;
+	running(AGENT "agent_monitor_interval 100\n", 0);
+	THEN(after(100000), "check1");
+	THEN(ends(1, OUTCOME_UNREACHED), "");
+	THEN(after(100000), "check1");
+	THEN(DONE(1), "");
+	for (int i = 0; i < 2; i++) {
+		THEN(after(100000), "check1");
+		THEN(ends(1, OUTCOME_UNREACHED), "");
+	}
+	THEN(after(KEEP_EXCUSE_MS - 100000), "check1");
+	THEN(ends(1, OUTCOME_UNREACHED), "[failing]");
+}
+
+static void a_stall_uses_up_no_excuse(void **state)
+{
+	(void)state;
+	running(AGENT "agent_monitor_interval 100\n", 0);
+	THEN(after(100000), "check1");
+	THEN(ends(1, OUTCOME_UNREACHED), "");
+	assert_true(keep_is_timed(&core));
+	THEN(stall(KEEP_EXCUSE_MS), "check1");
+	THEN(ends(1, OUTCOME_UNREACHED), "");
+	THEN(after(KEEP_EXCUSE_MS), "check1");
+	THEN(ends(1, OUTCOME_UNREACHED), "[failing]");
+}
+
+static const char *ends_in_lapse(enum keep_outcome outcome)
+{
+	return step((struct keep_event){
+		.kind = KEEP_DONE, .item = 1, .outcome = outcome, .lapses[1] = LAPSE_IN_CALL });
+}
+
+static void a_lapse_excuses_ten_failures_and_no_leftovers(void **state)
+{
+	(void)state;
+	running(AGENT, 1);
+	for (int i = 0; i <= 10; i++) {
+		assert_int_equal(core.items[1].state, ITEM_UP);
+		THEN(after(i ? 1000 : 60000), "check1");
+		ends_in_lapse(OUTCOME_FAILED);
+	}
+	assert_int_not_equal(core.items[1].state, ITEM_UP);
+	begin(AGENT, 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	ends_in_lapse(OUTCOME_NOT_UNDONE);
+	assert_true(core.run.has_leftovers);
+}
+
+static void the_wait_for_an_address_is_not_the_time_of_a_call(void **state)
+{
+	(void)state;
+	begin(SERVICE "service_start_timeout 5\n", 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	now = mono_add_ms(now, 9000);
+	THEN(step((struct keep_event){ .lapses[1] = LAPSE_AWAITED }), "");
+	THEN(after(4999), "");
+	THEN(after(1), "cancel1");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
+		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
+		cmocka_unit_test(an_order_to_a_keeper_that_was_away_makes_no_start_late),
+		cmocka_unit_test(five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts),
+		cmocka_unit_test(nothing_prolongs_a_script_after_its_lock_is_lost),
+		cmocka_unit_test(no_address_puts_off_the_end_of_the_lease),
+		cmocka_unit_test(an_address_that_is_held_up_is_no_timeout),
+		cmocka_unit_test(nor_is_an_address_of_cmmodnet),
+		cmocka_unit_test(waiting_for_proof_is_not_timed),
+		cmocka_unit_test(an_unmount_has_time_for_as_long_as_its_disk_writes),
+		cmocka_unit_test(so_has_a_release_for_ten_minutes),
+		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),
+		cmocka_unit_test(a_stall_uses_up_no_excuse),
+		cmocka_unit_test(a_lapse_excuses_ten_failures_and_no_leftovers),
+		cmocka_unit_test(the_wait_for_an_address_is_not_the_time_of_a_call),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
