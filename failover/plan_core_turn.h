@@ -7,6 +7,7 @@
  * ---- Claim: a failover package has one copy at most that is not proven to have ended (S5) ----
  *
  *  1. A node starts a keeper only after its own write has said STARTING, and under the lease of the same membership.
+ *     It starts the file that the plan saw, or nothing.
  *  2. A write is refused if the log or the view has changed since the plan. So the plan saw all other copies.
  *  3. A copy becomes HALTED only by its own node, when nothing is left; or when the view says that the node has ended.
  *     A detached copy needs the report of its keeper for that, or an operator's word.

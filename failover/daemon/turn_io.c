@@ -42,6 +42,7 @@ static struct {
 	json_int_t epoch, version;
 	mono_t sent_at, again_at;
 	char *whys[PACKAGES_MAX];
+	uint32_t files[PACKAGES_MAX]; /* file_sum() of each package with an action */
 } writing;
 
 /* Writes in a row that have failed. */
@@ -220,6 +221,12 @@ static void overdue_watch(const struct plan *plan)
 	}
 }
 
+/* Never 0. */
+static uint32_t file_sum(unsigned p)
+{
+	return crc32c(packaged.texts[p], strlen(packaged.texts[p])) | 1;
+}
+
 /* Returns whether any action waits for the write. */
 static int actions_prepare(void)
 {
@@ -229,6 +236,7 @@ static int actions_prepare(void)
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		if (!turn.actions[p])
 			continue;
+		writing.files[p] = file_sum(p);
 		free(writing.whys[p]);
 		writing.whys[p] = allocated(strdup(
 			turn.is_step[p] ? plan_say(&change.world, p, turn.reasons[p], text) : ""));
@@ -246,7 +254,7 @@ static int actions_prepare(void)
 static void lack_judge(unsigned p, int is_sound, struct turn_fact *fact)
 {
 	struct local *local = machine_local(packaged.world.packages[p]->name);
-	const uint32_t file = crc32c(packaged.texts[p], strlen(packaged.texts[p])) | 1;
+	const uint32_t file = file_sum(p);
 
 	if (!fact->state || fact->is_unleased || packaged.world.states[p].is_maintained)
 		local->sound_with = 0;
@@ -359,19 +367,24 @@ static void turn_take(void)
 		refusal_note(NULL);
 }
 
-/* A write may wait long for a member that stands still, and a reset may gain nothing by then. */
+/* A write may wait long for a member that stands still. What is dropped here, the next turn decides anew. */
 static enum turn_action action_now(unsigned p)
 {
 	enum { STALE_MS = 2000 };
 	const struct turn_fact *fact = &turn.facts[p];
 
+	/* S5: other writes may have followed. An action goes by the newest file, and the planner has not seen that. */
+	if (!turn.actions[p] || writing.files[p] != file_sum(p) ||
+	    packaged.world.states[p].copies[turn.self].state !=
+		    change.world.states[p].copies[turn.self].state)
+		return TURN_NOTHING;
 	if (turn.actions[p] != TURN_GIVE_UP)
 		return turn.actions[p];
-	/* The stop has gone on. The next turn judges its outcome. */
+	/* The stop has gone on meanwhile. */
 	if (fact->state == COPY_BLOCKED &&
 	    machine_state_of(machine_local(packaged.world.packages[p]->name)) != COPY_BLOCKED)
 		return TURN_NOTHING;
-	/* That member may have lost the subnet too. */
+	/* That member may have lost the subnet too, and then a reset gains nothing. */
 	if (turn.is_step[p] && fact->lacks == FAILURE_NETWORK &&
 	    mono_diff_ms(writing.sent_at, clock_now()) > STALE_MS)
 		return TURN_STOP;
@@ -383,8 +396,7 @@ static void turn_act(void)
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		const enum turn_action action = action_now(p);
 
-		if (action && packaged.world.states[p].copies[turn.self].state ==
-				      change.world.states[p].copies[turn.self].state)
+		if (action)
 			machine_act(p, action, writing.whys[p]);
 	}
 }

@@ -634,6 +634,38 @@ static void nothing_starts_with_an_old_cluster_file(void **state)
 	assert_int_equal(ways_up(), START | PROMOTE | ATTACH | GIVE_BACK);
 }
 
+/* The log has taken the claim of a start, and then this file. */
+static unsigned starts_after(char *text)
+{
+	char *const former = packaged.texts[0];
+
+	packaged.world.states[0] = (struct package_state){ .is_enabled = 1 };
+	db->report = (struct keeper_report){ 0 };
+	db->has_keeper = starts = 0;
+	packaged.epoch++;
+	packaged.has_changed = 1;
+	turn_settle();
+	assert_int_equal(written.copies[1].state, COPY_STARTING);
+	put_answer(NULL);
+	packaged.world.states[0] = written;
+	packaged.texts[0] = text;
+	turn_settle();
+	packaged.texts[0] = former;
+	packaged.world.states[0] = (struct package_state){ 0 };
+	return starts;
+}
+
+/* S5: the planner has not seen the rivals, the dependencies or the `copies` of a later file. */
+static void nothing_starts_by_a_turn_from_before_its_file(void **state)
+{
+	(void)state;
+	lease_renew(3600000);
+	conf.node_set = 1;
+	packaged.rest_until = db->failed_at = (mono_t){ 0 };
+	assert_int_equal(starts_after((char[]){ "package_name db\nnode_name a\n" }), 0);
+	assert_int_equal(starts_after(packaged.texts[0]), 1);
+}
+
 static void nothing_starts_by_a_turn_from_before_a_claim(void **state)
 {
 	(void)state;
@@ -986,6 +1018,7 @@ int main(void)
 		cmocka_unit_test(
 			a_longer_stop_timeout_does_not_shorten_the_stop_under_an_old_lease),
 		cmocka_unit_test(nothing_starts_with_an_old_cluster_file),
+		cmocka_unit_test(nothing_starts_by_a_turn_from_before_its_file),
 		cmocka_unit_test(nothing_starts_by_a_turn_from_before_a_claim),
 		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
 		cmocka_unit_test(no_copy_is_adopted_beside_cmmodnet),
