@@ -1035,3 +1035,9 @@ ctypes.CDLL(None).pthread_exit(None)" &>/dev/null 3>&-
 	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
 	inside umount /run/renamed.bound
 }
+
+@test "no option changes fs_type, by which many nodes may mount a disk" {
+	start 'fs_name one' 'fs_type tmpfs' "fs_directory /run/$P" 'fs_mount_opt "-t ramfs"'
+	await 'running*'
+	[ "$(inside findmnt -no FSTYPE "/run/$P")" = tmpfs ]
+}
