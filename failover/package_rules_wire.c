@@ -542,6 +542,19 @@ int packages_mixture_check(const struct package *const before[PACKAGES_MAX],
 	return err->rc;
 }
 
+enum exclusion package_excludes(const struct package *package, const char *name)
+{
+	enum exclusion most = EXCLUDES_NOT;
+
+	for (unsigned d = 0; most != EXCLUDES_EVERYWHERE && d < package->dependencies_count; d++) {
+		const struct package_dependency *it = &package->dependencies[d];
+
+		if (it->condition == NEEDS_DOWN && strcmp(it->package, name) == 0)
+			most = it->location == ON_SAME_NODE ? EXCLUDES_BESIDE : EXCLUDES_EVERYWHERE;
+	}
+	return most;
+}
+
 int package_runs_with(const struct package *package, const char *name)
 {
 	for (unsigned d = 0; d < package->dependencies_count; d++)

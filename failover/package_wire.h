@@ -227,6 +227,10 @@ enum resource_reach {
 enum resource_reach resource_reach(const struct resource *resource);
 int package_has_agent_beyond_disks(const struct package *package);
 
+/* How far its own file keeps the package `name` away. Each value includes the one before. */
+enum exclusion { EXCLUDES_NOT, EXCLUDES_BESIDE, EXCLUDES_EVERYWHERE };
+enum exclusion package_excludes(const struct package *package, const char *name);
+
 /* Is that its own name, or does it need that package up on the same node? */
 int package_runs_with(const struct package *package, const char *name);
 

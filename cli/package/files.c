@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/package/batches.h"
 #include "cli/package/claims.h"
 #include "cli/package/differences.h"
 #include "cli/package/parameters.h"
@@ -23,7 +24,6 @@ enum {
 	FILE_BYTES = 1 << 20,
 	RETURN_MS = 30000,
 	LOOK_EVERY_MS = 100,
-	BATCH_BYTES = 48000, /* of one request */
 };
 
 struct files files;
@@ -102,15 +102,6 @@ static int script_merge(struct admin *admin, struct package *package, const char
 			  path, package->name);
 	snprintf(origin, sizeof origin, "%s, as a package file", path);
 	return package_read(package, origin, text, strlen(text), &admin->err);
-}
-
-/* NULL: it is not UTF-8. */
-static json_t *text_json(const struct package *package)
-{
-	char text[PACKAGE_TEXT_MAX];
-
-	package_write(package, 1, text);
-	return json_string(text);
 }
 
 /* Does the text behind the customer's part define this function, and the customer's part not? */
@@ -220,7 +211,7 @@ int files_add(struct admin *admin, const char *path, const char *text)
 		return admin->err.rc;
 	if (!files.is_quiet)
 		scripts_advise(admin, package);
-	written = text_json(package);
+	written = batch_text(package);
 	if (!written)
 		return ADMIN_FAIL(admin, RC_CONFIG, "convert it with iconv", "%s: is not UTF-8",
 				  path);
@@ -255,33 +246,6 @@ static int list_add(struct admin *admin)
 	return rc;
 }
 
-/* Does it depend on one from that index on? */
-static int depends_on_later(const struct package *package, size_t from)
-{
-	for (unsigned d = 0; d < package->dependencies_count; d++)
-		for (size_t i = from; i < files.count; i++)
-			if (strcmp(package->dependencies[d].package, files.packages[i]->name) == 0)
-				return 1;
-	return 0;
-}
-
-/* Many packages take several requests. So each comes behind those that it depends on. */
-static void files_sort(void)
-{
-	for (size_t done = 0; done < files.count; done++) {
-		struct package *next;
-		size_t i = done;
-
-		while (i < files.count && depends_on_later(files.packages[i], done))
-			i++;
-		if (i == files.count)
-			return;
-		for (next = files.packages[i]; i > done; i--)
-			files.packages[i] = files.packages[i - 1];
-		files.packages[done] = next;
-	}
-}
-
 int files_read(struct admin *admin)
 {
 	for (unsigned i = 0; i < files.paths_count; i++)
@@ -289,8 +253,7 @@ int files_read(struct admin *admin)
 			return admin->err.rc;
 	if (files.list_path && list_add(admin))
 		return admin->err.rc;
-	files_sort();
-	return 0;
+	return batches_sort(admin);
 }
 
 /* ---- advice ---- */
@@ -360,15 +323,9 @@ static int batch_submit(struct admin *admin, size_t *next, int is_preview, json_
 {
 	static json_t *devices_sum;
 	static int is_crowd_told;
-	json_t *texts = json_array(), *got = NULL;
+	json_t *texts = batch_take(next), *got = NULL;
 	int rc;
 
-	for (size_t bytes = 0; *next < files.count && bytes < BATCH_BYTES; ++*next) {
-		json_t *text = text_json(files.packages[*next]);
-
-		bytes += json_dumpb(text, NULL, 0, JSON_ENCODE_ANY) + 1;
-		json_array_append_new(texts, text);
-	}
 	rc = admin_ask(admin, 0, "package-apply",
 		       json_pack("{s:o, s:b, s:b, s:O*}", "texts", texts, "only_new",
 				 files.only_new, "preview", is_preview, "devices_sum",
@@ -409,7 +366,7 @@ static int node_validate(struct admin *admin, unsigned node)
 		if (cm_given.is_verbose)
 			admin_say(admin, "checking", "Validating package %s on %s.", package->name,
 				  admin->names[node]);
-		if (probe_validate(admin, node, package->name, text_json(package)) == 0)
+		if (probe_validate(admin, node, package->name, batch_text(package)) == 0)
 			continue;
 		why = admin->err;
 		if (nodes_have(admin_listed(admin, "members"), node) || !rc_is_curable(why.rc))

@@ -126,14 +126,8 @@ static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TE
 
 static int text_excludes(const struct package *package, const char *other, int is_same_node)
 {
-	for (unsigned i = 0; i < package->dependencies_count; i++) {
-		const struct package_dependency *it = &package->dependencies[i];
-
-		if (it->condition == NEEDS_DOWN && strcmp(it->package, other) == 0 &&
-		    (is_same_node || it->location != ON_SAME_NODE))
-			return 1;
-	}
-	return 0;
+	return package_excludes(package, other) >=
+	       (is_same_node ? EXCLUDES_BESIDE : EXCLUDES_EVERYWHERE);
 }
 
 /* By the file that this node has, if any: must `other` be down while `name` runs? -1: that file cannot be read. */

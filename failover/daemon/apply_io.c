@@ -319,9 +319,59 @@ static json_t *crowded_find(const struct plan_world *world)
 	return NULL;
 }
 
+/* Does only the new file of `q` keep `p` away? */
+static int brings_exclusion(unsigned q, unsigned p)
+{
+	const struct package *old = packaged.world.packages[q];
+	const enum exclusion next = package_excludes(brought[q], brought[p]->name);
+
+	return next && next > package_excludes(brought[p], brought[q]->name) &&
+	       (!old || next > package_excludes(old, brought[p]->name));
+}
+
+static int awaits_exclusion(unsigned p, const uint8_t is_due[PACKAGES_MAX])
+{
+	for (unsigned q = 0; q < PACKAGES_MAX; q++)
+		if (is_due[q] && brings_exclusion(q, p))
+			return 1;
+	return 0;
+}
+
+/* The planner may act after any file of a request. So an exclusion goes into the log before the file that it keeps away. */
+static int texts_out(struct change *change, uint8_t is_due[PACKAGES_MAX])
+{
+	char text[PACKAGE_TEXT_MAX];
+	const char *waiting;
+	int has_advanced;
+
+	do {
+		waiting = NULL;
+		has_advanced = 0;
+		for (unsigned p = 0; p < PACKAGES_MAX; p++) {
+			if (!is_due[p])
+				continue;
+			if (awaits_exclusion(p, is_due)) {
+				waiting = brought[p]->name;
+				continue;
+			}
+			is_due[p] = 0;
+			has_advanced = 1;
+			package_write(brought[p], 1, text);
+			if (!change->is_partial)
+				change->is_partial = !mirror_text_out(&change->out, p, text,
+								      &change->world.states[p]);
+		}
+	} while (waiting && has_advanced);
+	if (!waiting)
+		return 0;
+	return err_set(&change->err, RC_CONFIG, "state each in both files, or apply in two steps",
+		       "package %s: is kept away by new exclusions that form a circle", waiting);
+}
+
 int apply_work_out(struct change *change)
 {
 	char text[PACKAGE_TEXT_MAX];
+	uint8_t is_due[PACKAGES_MAX] = { 0 };
 	size_t i, bytes = 0, count = 0;
 	const json_t *given;
 
@@ -350,8 +400,7 @@ int apply_work_out(struct change *change)
 		json_array_append_new(
 			json_object_get(change->answer, packaged.texts[p] ? "changed" : "added"),
 			json_string(brought[p]->name));
-		change->is_partial |= !mirror_text_out(&change->out, p, text,
-						       &change->world.states[p]);
+		is_due[p] = 1;
 		snprintf(change->deed, sizeof change->deed, "applies package %s%s",
 			 brought[p]->name, count++ ? " and more" : "");
 	}
@@ -360,7 +409,7 @@ int apply_work_out(struct change *change)
 			&change->err, RC_CONFIG, "move long commands into scripts",
 			"all packages together would have %zu bytes, and the log has room for %d",
 			bytes, TEXTS_BYTES_MAX);
-	return 0;
+	return texts_out(change, is_due);
 }
 
 int delete_work_out(struct change *change)

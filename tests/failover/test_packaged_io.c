@@ -432,7 +432,9 @@ static unsigned ways_up(void)
 	machine_act(0, TURN_ATTACH, "");
 	ways |= db->order.wanted == COPY_RUNNING ? ATTACH : 0;
 	db->order.is_by_hand = 1;
-	machine_adopt(db, &err);
+	db->order.epoch = 0;
+	if (machine_adopt(db, &err) == 0)
+		assert_int_equal(db->order.epoch, packaged.epoch);
 	return ways | (db->order.is_by_hand ? 0 : GIVE_BACK);
 }
 

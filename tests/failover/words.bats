@@ -75,7 +75,7 @@ start_waits() {
 	eventually on a cmrunnode
 	eventually db_says b '.nodes[0].unseen'
 	on b strace -o trace -e trace=write -P "$PWD/drains" -e inject=write:signal=STOP:when=1 \
-		holdfast package forget db a <<<a >drains 2>said 3>&- &
+		holdfast package forget --timeout 30 db a <<<a >drains 2>said 3>&- &
 	eventually grep -s 'stopped by' trace
 	exec {claim}>"$NODES/a/run/packages/.claim"
 	flock "$claim"
