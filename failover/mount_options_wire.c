@@ -13,6 +13,42 @@ static int is_among(const char *text, size_t length, const char *const *words)
 	return *words != NULL;
 }
 
+int options_are_plain(const char *list)
+{
+	static const char *const flags[] = { "--bind",	  "--rbind",	  "--read-only",
+					     "--rw",	  "--read-write", "--verbose",
+					     "--no-mtab", "--sloppy",	  NULL };
+	const char *at = list ?: "";
+	int awaits_list = *at && *at != '-'; /* it gets its -o */
+
+	for (size_t length; (length = strcspn(at += strspn(at, " \t"), " \t")); at += length) {
+		const size_t bundle = 1 + strspn(at + 1, "rwvnsBR");
+
+		if ((*at != '-') != awaits_list)
+			return 0;
+		if (awaits_list)
+			awaits_list = 0;
+		else if (at[bundle] == 'o')
+			awaits_list = length == bundle + 1;
+		else if (is_among(at, length, (const char *const[]){ "--options", NULL }))
+			awaits_list = 1;
+		else if ((length != bundle || length == 1) && !is_among(at, length, flags) &&
+			 strncmp(at, "--options=", 10) != 0 && strncmp(at, "--make-", 7) != 0)
+			return 0;
+	}
+	return !awaits_list;
+}
+
+/* A comma in double quotes parts nothing. */
+static size_t word_length(const char *at)
+{
+	size_t length = 0;
+
+	for (int is_quoted = 0; at[length] && !strchr(is_quoted ? " \t" : ", \t", at[length]);)
+		is_quoted ^= at[length++] == '"';
+	return length;
+}
+
 /* Where the last of `words` stands in the list, from 1; 0: none does. */
 static size_t last_of(const char *list, const char *const *words)
 {
@@ -31,7 +67,7 @@ static size_t last_of(const char *list, const char *const *words)
 					found = (size_t)(at - list) + 1;
 			at += *at == 'o';
 		}
-		length = strcspn(at, ", \t");
+		length = word_length(at);
 		if (is_among(at, length, words))
 			found = (size_t)(at - list) + 1;
 		at += length;

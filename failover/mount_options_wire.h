@@ -7,6 +7,9 @@
 #ifndef HOLDFAST_MOUNT_OPTIONS_WIRE_H
 #define HOLDFAST_MOUNT_OPTIONS_WIRE_H
 
+/* Has it only lists of -o, and flags without an argument? Then the calls below read it as mount(8) does. */
+int options_are_plain(const char *list);
+
 int options_have(const char *list, const char *word);
 
 /* Of "ro" and "rw" the last counts. */

@@ -586,6 +586,11 @@ static int resources_finish(struct parse *p)
 		if (package->type != PACKAGE_FAILOVER && r->kind == RESOURCE_VOLUMES)
 			return fail_at(p, r->line, "put it into a failover package",
 				       "a volume group cannot be active on many nodes");
+		/* S5: all rules go by fs_name, fs_type and the list of -o. */
+		if (r->kind == RESOURCE_FILE_SYSTEM && !options_are_plain(r->fs.mount_options))
+			return fail_at(p, r->line,
+				       "write it as \"-o ONE,TWO\", and a type as fs_type",
+				       "its fs_mount_opt has more than -o and simple flags");
 		if (package->copies > 1 && r->kind == RESOURCE_FILE_SYSTEM && fs_is_exclusive(r))
 			return fail_at(
 				p, r->line,

@@ -82,11 +82,10 @@ int mount_run(const struct keeper *keeper, const struct resource *resource, cons
 	const char *options = resource->fs.mount_options;
 	struct command command = { .argv = { "mount", NO_TABLE }, .count = 2 };
 
+	type_add(&command, resource);
 	if (options && options[0] && options[0] != '-')
 		word_add(&command, "-o");
 	options_add(&command, options);
-	/* The last counts. By fs_type many nodes may mount the disk, so no option may say otherwise. */
-	type_add(&command, resource);
 	if (handle)
 		word_add(&command, "--no-canonicalize");
 	word_add(&command, source);

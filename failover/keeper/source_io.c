@@ -154,6 +154,10 @@ int source_end_check(const struct keeper *keeper, const char *source, const char
 	    (S_ISBLK(found.st_mode) || S_ISREG(found.st_mode)))
 		return err_set(err, RC_CONFIG, "name it alone, with the type fuse.HELPER",
 			       "%.200s: hides a disk or an image behind its helper", source);
+	/* S5: many nodes may have a bind mount, and each would run fsck. */
+	if (options_bind(words) && stat(source, &found) == 0 && S_ISBLK(found.st_mode))
+		return err_set(err, RC_CONFIG, "remove the option bind, or name a folder",
+			       "%.200s: is a disk, which cannot be bound", source);
 	if (!options_are_read_only(words) &&
 	    (options_have(words, "loop") || strstr(words, "loop=") || strstr(words, "offset=") ||
 	     strstr(words, "sizelimit=") ||

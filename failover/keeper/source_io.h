@@ -32,7 +32,7 @@ int source_tag_check(const struct keeper *keeper, const char *name, const char *
 int source_identity_check(const struct keeper *keeper, const char *name, const char *source,
 			  struct err *err);
 
-/* RC_CONFIG: the end of a mount with these options (or NULL) could not be proven. */
+/* RC_CONFIG: the end of a mount with these options (or NULL) could not be proven, or they do not fit the source. */
 int source_end_check(const struct keeper *keeper, const char *source, const char *options,
 		     struct err *err);
 

@@ -1036,8 +1036,15 @@ ctypes.CDLL(None).pthread_exit(None)" &>/dev/null 3>&-
 	inside umount /run/renamed.bound
 }
 
-@test "no option changes fs_type, by which many nodes may mount a disk" {
-	start 'fs_name one' 'fs_type tmpfs' "fs_directory /run/$P" 'fs_mount_opt "-t ramfs"'
-	await 'running*'
-	[ "$(inside findmnt -no FSTYPE "/run/$P")" = tmpfs ]
+@test "S5: the option bind, by which many nodes may mount, lets no fsck touch a disk" {
+	local device held
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	start 'package_type multi_node' "fs_name $device" "fs_directory /run/$P" 'fs_mount_opt "-o bind"'
+	await 'halted*ended*'
+	exec {held}<&-
+	logged 'is a disk, which cannot be bound'
+	run ! logged 'clean,'
 }

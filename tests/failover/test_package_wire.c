@@ -111,6 +111,9 @@ static void faults_name_their_line(void **state)
 		  "subvol=bind9\"",
 		  "f:3: a disk" },
 		{ "package_type multi_node\nfs_name UUID=1\nfs_directory /a", "f:3: a disk" },
+		{ "fs_name --source=/dev/sdb\nfs_directory /a", "f:2: fs_name: not a name" },
+		{ "fs_name /dev/sdb\nfs_directory /a\nfs_mount_opt \"-O bind\"",
+		  "f:2: its fs_mount_opt" },
 		{ "vxvm_dg d", "f:2: vxvm_dg" },
 		{ "package_type multi_node\nip_address ::2", "f:3: an address" },
 		{ "package_type promotable\nip_address ::2", "f:3: an address" },
@@ -396,12 +399,34 @@ static void options_of_a_mount_are_whole_words(void **state)
 	assert_false(options_are_read_only("-o ro -vw") || options_are_read_only("-tbtrfs -"));
 	assert_false(options_are_read_only("-o ro,rw") ||
 		     options_are_read_only("-o errors=remount-ro"));
+	assert_false(options_bind("-o context=\"a,bind,b\""));
+	assert_true(options_bind("-o context=\"a,b\",bind"));
+}
+
+static void no_other_word_reaches_mount(void **state)
+{
+	static const char *const plain[] = {
+		"",    "ro,x",	      "ro -v",	     "-o a -o b",  "-vro a",
+		"-oa", "--options a", "--options=a", "-r  --bind", "--make-private"
+	};
+	static const char *const others[] = {
+		"-O bind", "-t ext4", "-vtext4",	   "-o a /dev/sdb", "a b", "-o", "-o -r",
+		"-",	   "--",      "--source=/dev/sdb", "-L bind",	    "-f",  " -r"
+	};
+
+	(void)state;
+	assert_true(options_are_plain(NULL));
+	for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
+		assert_true(options_are_plain(plain[i]));
+	for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+		assert_false(options_are_plain(others[i]));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(options_of_a_mount_are_whole_words),
+		cmocka_unit_test(no_other_word_reaches_mount),
 		cmocka_unit_test(defaults_are_filled_in),
 		cmocka_unit_test(values_reach_their_fields),
 		cmocka_unit_test(spellings_of_pacemaker_are_read),
