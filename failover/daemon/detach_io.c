@@ -16,7 +16,7 @@ enum { DETACH_MS = 60000 };
 static struct {
 	char path[PATH_MAX];
 	json_int_t since; /* the membership in which it was asked for; 0: none */
-	struct rpc_call *call;
+	struct rpc_call *call, *undoing;
 	mono_t deadline;
 } detaching;
 
@@ -107,6 +107,12 @@ void detach_run(struct rpc_call *call)
 	}
 }
 
+static void undoing_gone(struct rpc_call *call)
+{
+	(void)call;
+	detaching.undoing = NULL;
+}
+
 void detach_undo_run(struct rpc_call *call)
 {
 	struct err err;
@@ -121,6 +127,13 @@ void detach_undo_run(struct rpc_call *call)
 			rpc_call_fail(detaching.call, &err);
 		detaching.call = NULL;
 	}
+	/* The caller looks next whether a copy is detached. So the log must show each that will be. */
+	if (!member_is_true(call->request, "preview") && !detaching.undoing &&
+	    turn_is_detaching()) {
+		detaching.undoing = call;
+		call->gone = undoing_gone;
+		return;
+	}
 	rpc_call_ok(call, NULL);
 }
 
@@ -128,6 +141,10 @@ void detach_settle(const struct local *resting)
 {
 	struct err err;
 
+	if (detaching.undoing && !turn_is_detaching()) {
+		rpc_call_ok(detaching.undoing, NULL);
+		detaching.undoing = NULL;
+	}
 	/* The next cluster on this machine counts its memberships from 1 again. */
 	if (detaching.since && !detaching.call && packaged.is_current &&
 	    detaching.since != packaged.since)

@@ -268,6 +268,7 @@ const char *hands_wait(void);
 
 void turn_settle(void);
 int turn_is_writing(void);
+int turn_is_detaching(void); /* and that write may detach a copy */
 /* Has the log taken nothing for long? */
 int turn_is_stuck(void);
 /* Why its writes have been failing for long; NULL: they have not. */

@@ -57,6 +57,12 @@ int turn_is_writing(void)
 	return writing.stage == SENT || writing.stage == COMMITTED;
 }
 
+int turn_is_detaching(void)
+{
+	return turn_is_writing() && !writing.is_request && turn.is_detaching &&
+	       packaged.world.is_quorate;
+}
+
 int turn_is_stuck(void)
 {
 	const int64_t limit_ms = REFUSED_MS + 2 * (int64_t)packaged.world.conf->member_ms;

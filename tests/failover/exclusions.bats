@@ -67,6 +67,18 @@ exclusion_moves() {
 	spare_has_never_started
 }
 
+@test "nor does a small file overtake the exclusion for which a write has no room" {
+	package live b
+	for n in 1 2 3 4; do package "p$n" a && on a cmapplyconf -f -P "p$n.conf"; done
+	on a cmapplyconf -f -P live.conf
+	package spare a
+	sed -i /^pev_/d spare.conf
+	package live b spare
+	printf 'pev_w%d %0400d\n' 1 0 2 0 3 0 4 0 >>live.conf
+	apply_with 4
+	spare_has_never_started
+}
+
 @test "files that have no safe order are refused, and none is applied" {
 	package spare a live
 	package live b p1

@@ -733,6 +733,37 @@ static void no_order_overwrites_a_stop_by_hand(void **state)
 	db->order.is_by_hand = 0;
 }
 
+/* Else the command would see nothing detached, and then take the detach for a failed attach. */
+static void an_attach_is_answered_when_the_log_shows_the_detach(void **state)
+{
+	struct rpc_call call = { 0 };
+
+	(void)state;
+	copy_runs();
+	packaged.epoch++;
+	packaged.has_changed = packaged.is_idle = asked.rc = 1;
+	turn_settle();
+	packaged.is_idle = 0;
+	detach_undo_run(&call);
+	machine_settle();
+	assert_int_equal(asked.rc, 1);
+	put_answer(NULL);
+	turn_settle();
+	machine_settle();
+	assert_int_equal(asked.rc, 0);
+}
+
+/* S5: the claim of a start may be in the part that has found no room. */
+static void a_write_that_is_only_a_part_is_not_acted_on(void **state)
+{
+	(void)state;
+	lease_renew(3600000);
+	db->failed_at = (mono_t){ 0 };
+	is_page_full = 1;
+	assert_int_equal(starts_after(packaged.texts[0]), 0);
+	is_page_full = 0;
+}
+
 /* A write may wait long for a member. */
 static void no_reset_follows_a_stop_that_has_ended_during_the_write(void **state)
 {
@@ -1026,6 +1057,8 @@ int main(void)
 		cmocka_unit_test(no_copy_is_adopted_beside_cmmodnet),
 		cmocka_unit_test(no_order_overwrites_a_stop_by_hand),
 		cmocka_unit_test(a_failed_stop_by_hand_needs_a_new_word),
+		cmocka_unit_test(an_attach_is_answered_when_the_log_shows_the_detach),
+		cmocka_unit_test(a_write_that_is_only_a_part_is_not_acted_on),
 		cmocka_unit_test(no_reset_follows_a_stop_that_has_ended_during_the_write),
 		cmocka_unit_test(a_halt_without_the_log_stops_dependants_first),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),

@@ -13,7 +13,7 @@ struct asked asked;
 struct question put, attach;
 struct package_state written;
 unsigned starts;
-int has_left_lease, has_new_claim, take_over_result;
+int has_left_lease, is_page_full, has_new_claim, take_over_result;
 int64_t ahead_ms;
 
 /* ---- the rest of packaged ---- */
@@ -93,9 +93,10 @@ void rpc_call_fail(struct rpc_call *call, const struct err *err)
 
 int mirror_states_out(struct bytes_out *out, const struct plan_world *next)
 {
-	(void)out;
 	written = next->states[0];
-	return 1;
+	if (is_page_full)
+		table_entry_out(out, 0, "", 0);
+	return !is_page_full;
 }
 
 enum copy_state copy_state_of(unsigned p, unsigned n)

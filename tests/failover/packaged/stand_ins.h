@@ -27,6 +27,6 @@ extern int has_left_lease;
 
 /* What it is told. */
 extern int64_t ahead_ms; /* what is due within this time is due now */
-extern int has_new_claim, take_over_result;
+extern int is_page_full, has_new_claim, take_over_result;
 
 #endif
