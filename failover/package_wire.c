@@ -591,7 +591,9 @@ static int resources_finish(struct parse *p)
 			return fail_at(p, r->line,
 				       "write it as \"-o ONE,TWO\", and a type as fs_type",
 				       "its fs_mount_opt has more than -o and simple flags");
-		if (package->copies > 1 && r->kind == RESOURCE_FILE_SYSTEM && fs_is_exclusive(r))
+		/* Also with `copies 1`: only a failover package has a lock, and is probed. */
+		if (package->type != PACKAGE_FAILOVER && r->kind == RESOURCE_FILE_SYSTEM &&
+		    fs_is_exclusive(r))
 			return fail_at(
 				p, r->line,
 				"put it into a failover package, or a local disk into /etc/fstab",

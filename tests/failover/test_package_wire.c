@@ -114,6 +114,8 @@ static void faults_name_their_line(void **state)
 		{ "fs_name --source=/dev/sdb\nfs_directory /a", "f:2: fs_name: not a name" },
 		{ "fs_name /dev/sdb\nfs_directory /a\nfs_mount_opt \"-O bind\"",
 		  "f:2: its fs_mount_opt" },
+		{ "package_type multi_node\ncopies 1\nfs_name /dev/sdb\nfs_directory /a",
+		  "f:4: a disk" },
 		{ "vxvm_dg d", "f:2: vxvm_dg" },
 		{ "package_type multi_node\nip_address ::2", "f:3: an address" },
 		{ "package_type promotable\nip_address ::2", "f:3: an address" },
