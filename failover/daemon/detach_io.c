@@ -149,9 +149,15 @@ void detach_settle(const struct local *resting)
 	if (detaching.since && !detaching.call && packaged.is_current &&
 	    detaching.since != packaged.since)
 		detaching_cancel();
-	if (!detaching.call || (resting && !is_due(detaching.deadline)))
+	if (!detaching.call || (resting && !machine_is_ending() && !is_due(detaching.deadline)))
 		return;
-	if (resting) {
+	if (machine_is_ending()) {
+		detaching_cancel();
+		err_set(&err, RC_STATE, "see holdfast status",
+			"node %s: has lost its lease, so what is not detached yet stops",
+			node_name(packaged.self));
+		rpc_call_fail(detaching.call, &err);
+	} else if (resting) {
 		detaching_cancel();
 		err_set(&err, RC_TIMEOUT, "all stay attached; see holdfast package log",
 			"package %s: was not detached in time", resting->name);

@@ -256,3 +256,11 @@ detach_hangs() {
 	run -0 on b cmhaltnode -f
 	[[ $output == *'package db stays on b'* ]]
 }
+
+@test "a detach that the end of the lease turns into a stop does not succeed" {
+	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add web --node a -- sleep 900
+	nodes cut a b && nodes cut a c
+	run -1 on a holdfast package detach -t 60
+	[[ $output == *'has lost its lease'* || $output == *'has no quorum'* ]]
+}
