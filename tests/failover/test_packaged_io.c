@@ -480,6 +480,11 @@ static void the_lease_stays_until_the_log_knows_of_a_revoked_copy(void **state)
 	packaged.world.is_quorate = 0;
 	machine_settle();
 	assert_false(has_left_lease);
+	/* A packaged that has just started has not read the log. */
+	packaged.world.packages[0] = NULL;
+	machine_settle();
+	packaged.world.packages[0] = &package;
+	assert_false(has_left_lease);
 	packaged.world.is_quorate = 1;
 	machine_fact(0, &fact);
 	assert_true(fact.is_revoked);
@@ -966,6 +971,22 @@ static void a_revoked_copy_counts_before_the_log_knows_of_it(void **state)
 	assert_int_equal(keeper_leftovers("db", 2), 2);
 }
 
+/* S1 */
+static void a_mark_that_cannot_be_read_may_name_any_node(void **state)
+{
+	char path[PATH_MAX];
+	unsigned nodes;
+
+	(void)state;
+	setenv("HOLDFAST_STATE_DIR", folder, 1);
+	assert_int_equal(mkdir(cluster_file_path(path, "packages"), 0700), 0);
+	assert_int_equal(mkdir(cluster_file_package_path(path, "web", "left"), 0700), 0);
+	nodes = keeper_leftovers("web", 1);
+	rmdir(path);
+	rmdir(cluster_file_path(path, "packages"));
+	assert_int_equal(nodes, UINT16_MAX);
+}
+
 /* Members have no names here, so that the compiler asks for each new one. */
 static void no_member_of_an_order_or_a_report_is_lost(void **state)
 {
@@ -1068,6 +1089,7 @@ int main(void)
 		cmocka_unit_test(a_file_that_cannot_be_read_may_be_another),
 		cmocka_unit_test(a_revoked_copy_of_another_file_may_have_left_something),
 		cmocka_unit_test(a_revoked_copy_counts_before_the_log_knows_of_it),
+		cmocka_unit_test(a_mark_that_cannot_be_read_may_name_any_node),
 		cmocka_unit_test(no_member_of_an_order_or_a_report_is_lost),
 	};
 
