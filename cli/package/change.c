@@ -307,6 +307,20 @@ static void ended_tell(struct admin *admin, const char *name, const char *node)
 	json_decref(here);
 }
 
+/* Such a stop has not failed, but a database must recover from it. */
+static void kill_tell(struct admin *admin, const char *name, const char *node)
+{
+	struct err ignored;
+	json_auto_t *here = package_here(name, node, &ignored);
+
+	if (member_text(here, "killed")[0])
+		admin_say(
+			admin, "warning",
+			"warning: service %s outlasted SIGTERM on %s, and was killed; if it needs "
+			"longer, raise service_halt_timeout of %s",
+			member_text(here, "killed"), node, name);
+}
+
 /* It may run, and yet have failed on its way there. */
 static void failures_tell(struct admin *admin, const json_t *package, const json_t *former)
 {
@@ -325,6 +339,9 @@ static void failures_tell(struct admin *admin, const json_t *package, const json
 		    json_is_false(
 			    json_object_get(member_named(former, "nodes", node), "switching")))
 			admin_say(admin, "note", "%s may run on %s again.", name, node);
+		if (is_up(former, node) && member_is(copy, "state", "halted") &&
+		    member_is_true(copy, "up"))
+			kill_tell(admin, name, node);
 		if (change_given.lingers && is_up(package, node) && !is_up(former, node))
 			restarts_tell(admin, name, node);
 		if (member_is_true(package, "maintenance") && is_up(package, node))

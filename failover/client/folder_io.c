@@ -23,27 +23,17 @@
 enum { RESERVE_BYTES = 128 * 1024, RESERVE_INODES = 16, PAGE_BYTES = 4096 };
 
 const struct field keeper_report_fields[] = {
-	FIELD(struct keeper_report, state),
-	FIELD(struct keeper_report, failure),
-	FIELD(struct keeper_report, halt_failure),
-	FIELD(struct keeper_report, fails_fast),
-	FIELD(struct keeper_report, has_leftovers),
-	FIELD(struct keeper_report, is_unleased),
-	FIELD(struct keeper_report, restarts),
-	FIELD(struct keeper_report, text),
-	FIELD(struct keeper_report, halted_service),
-	FIELD(struct keeper_report, is_role_unsure),
-	FIELD(struct keeper_report, is_maintained),
-	FIELD(struct keeper_report, is_baseless),
-	FIELD(struct keeper_report, is_revoked),
-	FIELD(struct keeper_report, restart_why),
-	FIELD(struct keeper_report, is_left),
-	FIELD(struct keeper_report, detaches),
-	FIELD(struct keeper_report, cycle),
-	FIELD(struct keeper_report, is_spared),
-	FIELD(struct keeper_report, has_inner_lock),
-	FIELD(struct keeper_report, is_restarting),
-	{ 0 },
+	FIELD(struct keeper_report, state),	     FIELD(struct keeper_report, failure),
+	FIELD(struct keeper_report, halt_failure),   FIELD(struct keeper_report, fails_fast),
+	FIELD(struct keeper_report, has_leftovers),  FIELD(struct keeper_report, is_unleased),
+	FIELD(struct keeper_report, restarts),	     FIELD(struct keeper_report, text),
+	FIELD(struct keeper_report, halted_service), FIELD(struct keeper_report, is_role_unsure),
+	FIELD(struct keeper_report, is_maintained),  FIELD(struct keeper_report, is_baseless),
+	FIELD(struct keeper_report, is_revoked),     FIELD(struct keeper_report, restart_why),
+	FIELD(struct keeper_report, is_left),	     FIELD(struct keeper_report, detaches),
+	FIELD(struct keeper_report, cycle),	     FIELD(struct keeper_report, is_spared),
+	FIELD(struct keeper_report, has_inner_lock), FIELD(struct keeper_report, is_restarting),
+	FIELD(struct keeper_report, killed_service), { 0 },
 };
 
 const struct field keeper_wish_fields[] = {

@@ -30,10 +30,14 @@
 #include <jansson.h>
 #include <limits.h>
 #include <stddef.h>
+#include <sys/stat.h>
 
 /* A keeper inherits `alive` here, with a lock of the open file on byte 0. It trades that for a lock of its process on
  * byte 1, which names it, and which its children do not inherit. */
 enum { KEEPER_ALIVE_FD = 3 };
+
+/* The stop of a service notes its signals in the mode of process.N, which needs no room. */
+enum { PROCESS_GOT_TERM = S_IXGRP, PROCESS_GOT_KILL = S_IXOTH };
 
 /* A member of a struct: an integer of 4 or 8 bytes, or else a text. A list of them ends with zeros. */
 struct field {

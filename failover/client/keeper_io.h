@@ -68,6 +68,7 @@ struct keeper_report {
 	char text[256];	    /* what it does or waits for; or what has failed */
 	char restart_why[256];			 /* of the last one */
 	char halted_service[CLUSTER_WORD_BYTES]; /* the first that cmhaltserv has halted */
+	char killed_service[CLUSTER_WORD_BYTES]; /* the first whose last stop needed SIGKILL */
 };
 
 /* Start a keeper. With a text it begins anew, and the report says STARTING from now on. With NULL it takes up what a

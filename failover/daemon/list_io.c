@@ -269,9 +269,10 @@ void list_here_run(struct rpc_call *call, unsigned p)
 			 "lockd does not reach the lock disk, or a guarded disk; see holdfast "
 			 "status");
 	text_clean(report.text, sizeof report.text, report.text, strlen(report.text));
-	answer = json_pack("{s:s, s:s, s:o, s:b}", "state", copy_state_word(report.state), "text",
-			   report.text, "resources", resources ?: json_array(), "outdated",
-			   machine_is_outdated(package));
+	answer = json_pack("{s:s, s:s, s:o, s:b, s:s*}", "state", copy_state_word(report.state),
+			   "text", report.text, "resources", resources ?: json_array(), "outdated",
+			   machine_is_outdated(package), "killed",
+			   report.killed_service[0] ? report.killed_service : NULL);
 	value_show(package, answer);
 	rpc_call_ok(call, answer);
 }

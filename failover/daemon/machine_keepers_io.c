@@ -126,6 +126,9 @@ void machine_report_tell(struct local *local)
 		local->failed_at = clock_now();
 		machine_tell(local, DAEMON_FAULT, "has failed", now->text);
 	}
+	if (now->killed_service[0] && !told->killed_service[0])
+		machine_tell(local, DAEMON_WARN, "has killed a service that outlasted SIGTERM",
+			     now->killed_service);
 	if (now->halt_failure && !told->halt_failure)
 		machine_tell(local, DAEMON_WARN, "did not stop in order", now->text);
 	if (now->state != told->state && now->state == COPY_BLOCKED)

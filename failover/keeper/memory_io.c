@@ -200,6 +200,17 @@ static int is_restarting(const struct keeper_core *core)
 	return core->run.is_cycling;
 }
 
+static int was_killed(const struct package *package, unsigned item)
+{
+	char path[PATH_MAX];
+	struct stat record;
+
+	return package->resources[item - 1].kind == RESOURCE_SERVICE &&
+	       stat(keeper_path(path, package->name, keeper_numbered("process", item)), &record) ==
+		       0 &&
+	       record.st_mode & PROCESS_GOT_KILL;
+}
+
 int report_save(const struct keeper_core *core)
 {
 	static char *written;
@@ -225,10 +236,14 @@ int report_save(const struct keeper_core *core)
 
 	keep_text(core, report.text);
 	snprintf(report.restart_why, sizeof report.restart_why, "%s", core->restart_why);
-	for (unsigned i = core->count; i > 0; i--)
+	for (unsigned i = core->count; i > 0; i--) {
+		const char *name = core->package->resources[i - 1].name;
+
 		if (core->items[i].is_off && core->items[i].wish)
-			snprintf(report.halted_service, sizeof report.halted_service, "%s",
-				 core->package->resources[i - 1].name);
+			snprintf(report.halted_service, sizeof report.halted_service, "%s", name);
+		if (was_killed(core->package, i))
+			snprintf(report.killed_service, sizeof report.killed_service, "%s", name);
+	}
 	for (unsigned i = 1; i <= core->count; i++)
 		json_array_append_new(resources, resource_pack(core, i));
 	record = fields_pack(keeper_report_fields, &report);

@@ -287,11 +287,10 @@ static int service_start(const struct keeper *keeper, const struct resource *res
 }
 
 /* The caller kills what is left. The children of a dead main process get their time too, for they may have the data.
- * A stop that is made again sends no second signal. The mode of the process's record tells of the first, and needs no room. */
+ * A stop that is made again sends no second signal. */
 static int service_stop(const struct keeper *keeper, const struct resource *resource,
 			struct err *err)
 {
-	enum { IS_SIGNALLED = S_IXGRP };
 	const unsigned item = item_of(keeper, resource);
 	char group[GROUP_NAME_BYTES], path[PATH_MAX];
 	struct stat record = { .st_mode = S_IRUSR };
@@ -299,14 +298,16 @@ static int service_stop(const struct keeper *keeper, const struct resource *reso
 	(void)err;
 	stat(keeper_path(path, keeper->package->name, keeper_numbered("process", item)), &record);
 	group_derive(keeper->group, item, 1, group);
-	if (!(record.st_mode & IS_SIGNALLED))
+	if (!(record.st_mode & PROCESS_GOT_TERM))
 		group_signal(group, SIGTERM);
-	if (chmod(path, record.st_mode | IS_SIGNALLED) && errno != ENOENT)
+	if (chmod(path, record.st_mode | PROCESS_GOT_TERM) && errno != ENOENT)
 		keeper_say("%s: %s; a repeated stop would signal again", path, strerror(errno));
 	group_signal(group, SIGCONT);
-	if (!program_await_end(group, 0, awake_after(resource->halt_ms)))
-		keeper_say("service %s: still there %u ms after SIGTERM, so it is killed",
-			   resource->name, resource->halt_ms);
+	if (program_await_end(group, 0, awake_after(resource->halt_ms)))
+		return 0;
+	keeper_say("service %s: still there %u ms after SIGTERM, so it is killed", resource->name,
+		   resource->halt_ms);
+	chmod(path, record.st_mode | PROCESS_GOT_TERM | PROCESS_GOT_KILL);
 	return 0;
 }
 

@@ -60,6 +60,17 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	[[ $output == *'which of the agents'* ]]
 }
 
+@test "a stop that needs SIGKILL says so, and one that does not is quiet" {
+	package add deaf --set service_halt_timeout=1 --set 'service_ready_cmd=pgrep -xf "sleep 3611"' -- sh -c 'trap "" TERM; exec sleep 3611'
+	says 0 'warning: service deaf outlasted SIGTERM on a, and was killed' package move deaf b
+	says 0 'package deaf has killed a service that outlasted SIGTERM on a: deaf' on a holdfast explain
+	says 0 'warning: service deaf outlasted SIGTERM on b' package stop deaf
+	run -0 package stop web
+	[[ $output != *SIGTERM* ]]
+	package start web -n a
+	package remove --yes deaf
+}
+
 @test "a start on one node forgets the failures on all" {
 	run ! package add late --agent ocf:heartbeat:symlink,link=/run/late/link,target=/etc/passwd
 	on a mkdir /run/late
