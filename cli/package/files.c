@@ -274,12 +274,12 @@ static void guards_advise(struct admin *admin, const struct package *package,
 			  const struct cluster_conf *conf)
 {
 	const char *risk =
-		"a takeover waits for the power of a lost node to be cut, or for its watchdog";
+		"a takeover waits for the power of a lost node to be cut, or for its watchdog;";
 
 	FOR_EACH_NODE (n, conf->node_set)
 		if (!conf->nodes[n].has_power)
 			risk = "if its node fails, only time proves its end, which fails for a "
-			       "paused machine";
+			       "paused machine; give each node a fence device, or";
 	for (unsigned i = 0; i < package->resources_count; i++) {
 		const struct resource_use use = resource_use(&package->resources[i]);
 		const char *disk = use.device ?: use.group;
@@ -287,7 +287,7 @@ static void guards_advise(struct admin *admin, const struct package *package,
 		if (!disk || is_guarded(package, disk, conf))
 			continue;
 		admin_say(admin, "warning",
-			  "warning: package %s gets no reservations: %s; add to the cluster file "
+			  "warning: package %s gets no reservations: %s add to the cluster file "
 			  "%s\"GUARDED_DISK %s DISK\" for each disk of %s",
 			  package->name, risk, conf->disks_count ? "" : "a lock disk, and ",
 			  package->name, disk);

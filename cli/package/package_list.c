@@ -57,6 +57,18 @@ static int has_lost_its_standbys(const json_t *package)
 	       package_has_copy(package, NULL, "halted");
 }
 
+static int has_failed_everywhere(const json_t *package)
+{
+	const json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if (!member_number(copy, "failures") || member_is_true(copy, "switching"))
+			return 0;
+	}
+	return member_is(package, "state", "failed");
+}
+
 static const char *remark(struct admin *admin, const json_t *package, char *text, size_t size)
 {
 	const char *left = package_flagged_node(package, "leftovers");
@@ -98,6 +110,15 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 	if (member_is(package, "state", "starting")) {
 		package_reason(package, 0, text, size);
 		if (text[0])
+			return text;
+	}
+	if (has_failed_everywhere(package)) {
+		char causes[600];
+
+		package_reason(package, 1, causes, sizeof causes);
+		snprintf(text, size, "%s; mend that, then: holdfast package start %s", causes,
+			 member_text(package, "name"));
+		if (!member_is(package, "why", causes))
 			return text;
 	}
 	if (member_is_true(package, "maintenance"))

@@ -98,6 +98,9 @@ json_t *packages_named(struct admin *admin, const char *const *names, size_t cou
 			continue;
 		ADMIN_FAIL(admin, RC_CONFIG, "see holdfast package list", "there is no package %s",
 			   names[i]);
+		if (i && member_named(admin->status, "nodes", names[i]))
+			snprintf(admin->err.next, sizeof admin->err.next,
+				 "that is a node: see --help for how to name one");
 		json_decref(chosen);
 		json_decref(survey);
 		return NULL;

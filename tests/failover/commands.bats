@@ -71,6 +71,14 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package remove --yes deaf
 }
 
+@test "the row of a package that has failed on all nodes has the cause and the next step" {
+	run ! package add broken -- sh -c 'exit 7'
+	eventually is broken '.state == "failed"'
+	says 0 'on a: .*exit status 7.*on b: .*exit status 7.*; mend that, then: holdfast package start broken$' package list broken
+	says 2 'there is no package b; that is a node' package start broken b
+	drop broken
+}
+
 @test "a start on one node forgets the failures on all" {
 	run ! package add late --agent ocf:heartbeat:symlink,link=/run/late/link,target=/etc/passwd
 	on a mkdir /run/late
