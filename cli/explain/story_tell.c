@@ -326,6 +326,19 @@ static void package_follow(struct teller *t, size_t index)
 	}
 }
 
+/* Of the time before the story, only where packages run counts. */
+static void package_note(struct teller *t, const json_t *fact)
+{
+	const char *name = member_text(fact, "package"), *from = member_text(fact, "from");
+
+	if (!member_is(fact, "event", "package"))
+		return;
+	if (member_is(fact, "state", "running"))
+		text_set(member_made(t->packages, name, json_object), "node", from);
+	else if (member_is(json_object_get(t->packages, name), "node", from))
+		json_object_del(t->packages, name);
+}
+
 static void loss_begin(struct teller *t, size_t index, const char *node)
 {
 	const json_t *facts = t->story->facts, *view = json_array_get(facts, index);
@@ -447,8 +460,8 @@ void story_tell(struct story *story, int64_t since_us, int tells_all)
 
 	json_array_foreach (story->facts, i, item) {
 		if (member_number(item, "at_us") < since_us)
-			continue;
-		if (tells_all)
+			package_note(&t, item);
+		else if (tells_all)
 			line_add(story, i);
 		else
 			fact_tell(&t, i);

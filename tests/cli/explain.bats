@@ -65,6 +65,20 @@ tells_the_loss() {
 	holdfast explain | grep 'No other node was asked'
 }
 
+@test "a takeover has its summary, also if the package has started before the story" {
+	formation
+	at 2000 b 1 package 'db runs on b' '"package":"db","state":"running"'
+	at 2000 b 1 package 'web runs on b' '"package":"web","state":"running"'
+	at 3000 b 1 package 'web has stopped on b' '"package":"web","state":"halted"'
+	loss
+	for name in db web; do
+		at 12800 a 2 package "$name starts on a" "\"package\":\"$name\",\"state\":\"starting\""
+		at 13001 a 2 package "$name runs on a" "\"package\":\"$name\",\"state\":\"running\""
+	done
+	run -0 holdfast explain --since '2020-09-13 12:00:05'
+	[[ $output == *'in short: package db runs on a, 3.0 s after it was lost on b'* && $output != *'in short: package web'* ]]
+}
+
 @test "it is the same if a clock is an hour behind, and then steps a day ahead" {
 	ahead_ms[b]=-3600000
 	formation
