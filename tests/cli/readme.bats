@@ -103,6 +103,8 @@ blocks() {
 		b holdfast package move db b </dev/null
 		touch -d '1 minute' "$NODES/a/etc/holdfast.conf"
 		a holdfast fence test b </dev/null 2>&1 | grep 'has changed, but a node of a cluster does not read it'
+		a mkdir "/srv/${NODES//\//_}"
+		! rmdir "/srv/${NODES//\//_}" 2>/dev/null || exit 1
 		nodes power off b
 		nodes await a '.lost == [] and .nodes[1].proof.processes'
 		a holdfast fence history </dev/null | grep 'off proven.* clusterd'

@@ -19,7 +19,7 @@ if ! cluster_can; then
 	echo "make cluster-shell: needs root, namespaces, control groups, FUSE and loop devices; make shell needs none" >&2
 	exit 1
 fi
-nodes up 2 --bare --bmc --packages --shared db --reboot --owner $$ </dev/null
+nodes up 2 --bare --bmc --packages --shared db --reboot --cover /srv --owner $$ </dev/null
 lock=$(nodes url lock)
 cluster_form
 say "A database with its disk and its address is a package."
@@ -51,6 +51,7 @@ export -f nodes a b
 	  man holdfast-cluster
 	Their watchdogs are simulated, so holdfast watchdog query and test find fault with them.
 	They have no systemd, so no package can have a unit.
+	They see the files of this host, so mount packages below /srv: what they write there goes with them.
 END
 status=0
 bash --rcfile "$dir/bashrc" || status=$?

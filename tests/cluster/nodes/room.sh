@@ -59,6 +59,10 @@ room_mounts() {
 		mkdir -p "/run/over$folder/holdfast"
 		mount -t overlay -o "lowerdir=/run/over$folder:$folder" over "$folder"
 	done
+	if [ -d "$cover" ]; then
+		mkdir -p /run/cover/{upper,work}
+		mount -t overlay -o "lowerdir=$cover,upperdir=/run/cover/upper,workdir=/run/cover/work" cover "$cover"
+	fi
 	[ ! -d /etc/iscsi ] || mount -t tmpfs iscsi /etc/iscsi
 	[ -z "$systemd" ] || mount --mkdir --bind "$(findmnt -fno TARGET -t cgroup2)" /run/unified
 	mount -t tmpfs groups /sys/fs/cgroup
