@@ -150,6 +150,23 @@ static void get_run(struct clusterd *daemon, struct rpc_call *call)
 	reader_answer(daemon);
 }
 
+/* S1: nothing is committed before each replica has it. So a replica without a later entry shows that the reader has missed nothing. */
+static void check_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	const uint64_t version = clusterd_table_version(daemon);
+	struct err err;
+
+	if (nodes_have(daemon->view->replicas, daemon->self) &&
+	    (uint64_t)member_number(call->request, "epoch") == daemon->view->epoch &&
+	    (uint64_t)member_number(call->request, "version") == version &&
+	    table_has_quorum(daemon, version)) {
+		rpc_call_ok(call, json_pack("{s:I}", "version", (json_int_t)version));
+		return;
+	}
+	err_set(&err, RC_BUSY, "try again", "the table or the view may have changed");
+	rpc_call_fail(call, &err);
+}
+
 /* ---- writing ---- */
 
 struct writing {
@@ -294,6 +311,7 @@ static void status(struct clusterd *daemon, json_t *answer)
 
 static const struct clusterd_op ops[] = {
 	{ "table-get", get_run, ROLE_ROOT, 0 },
+	{ "table-check", check_run, ROLE_ROOT, 0 },
 	{ "table-put", put_run, ROLE_ROOT, 1 },
 	{ 0 },
 };

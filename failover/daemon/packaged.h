@@ -293,10 +293,10 @@ struct change {
 	unsigned p;	      /* the package that it names */
 	struct bytes_out out; /* for all but states */
 	json_t *answer;
-	char deed[160];	   /* "moves db to b"; "": not worth an event */
-	int is_repeated;   /* an earlier part of it is in the log */
-	int trusts_mirror; /* it needs no write if it changes nothing */
-	int is_partial;	   /* more is to be written, by the same request */
+	char deed[160];	 /* "moves db to b"; "": not worth an event */
+	int is_repeated; /* an earlier part of it is in the log */
+	int is_routine; /* if it changes nothing, a look at the log of this node spares the write */
+	int is_partial; /* more is to be written, by the same request */
 	struct err err;
 };
 

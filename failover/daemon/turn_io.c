@@ -27,6 +27,7 @@ struct request {
 	uint64_t receipt; /* of the part that is being written */
 	int is_partial;	  /* another follows that one */
 	int has_part;	  /* an earlier one is in the log */
+	int was_checked;  /* by "table-check", which is tried once */
 };
 
 static struct request *requests;
@@ -35,10 +36,13 @@ static struct turn turn;
 static mono_t turn_at;
 static uint8_t page[TABLE_PAGE_BYTES];
 
+enum purpose { FOR_TURN, FOR_REQUEST, FOR_CHECK };
+
 static struct {
 	enum { IDLE, SENT, COMMITTED, REFUSED } stage;
 	uintptr_t token;
 	int is_request; /* the first of `requests` */
+	int is_check;	/* it only asks clusterd whether the mirror is current */
 	json_int_t epoch, version;
 	mono_t sent_at, again_at;
 	char *whys[PACKAGES_MAX];
@@ -119,26 +123,29 @@ static void written(void *token, const json_t *answer, const struct err *err)
 {
 	if (writing.stage != SENT || (uintptr_t)token != writing.token)
 		return;
-	refusal_note(err);
+	if (!writing.is_check)
+		refusal_note(err);
 	writing.stage = err ? REFUSED : COMMITTED;
 	writing.again_at = mono_add_ms(clock_now(), AGAIN_MS);
 	if (!err)
 		writing.version = member_number(answer, "version");
 }
 
-static void write_begin(int is_request)
+static void write_begin(enum purpose purpose)
 {
 	void *token = (void *)++writing.token; /* NOLINT(performance-no-int-to-ptr) */
 	struct err err;
 
 	writing.stage = SENT;
 	writing.sent_at = clock_now();
-	writing.is_request = is_request;
+	writing.is_request = purpose != FOR_TURN;
+	writing.is_check = purpose == FOR_CHECK;
 	writing.epoch = packaged.epoch;
 	writing.version = packaged.version;
-	if (rpc_link_ask(&packaged.clusterd, "table-put",
-			 json_pack("{s:I, s:I, s:o}", "epoch", packaged.epoch, "version",
-				   packaged.version, "entries", table_page_out(page, &change.out)),
+	if (rpc_link_ask(&packaged.clusterd, writing.is_check ? "table-check" : "table-put",
+			 json_pack("{s:I, s:I, s:o*}", "epoch", packaged.epoch, "version",
+				   packaged.version, "entries",
+				   writing.is_check ? NULL : table_page_out(page, &change.out)),
 			 written, token, &err))
 		written(token, NULL, &err);
 }
@@ -368,7 +375,7 @@ static void turn_take(void)
 			    (must_write &&
 			     !table_mode_out(&change.out, self, packaged.incarnations[self], mode));
 	if (change.out.at != page)
-		write_begin(0);
+		write_begin(FOR_TURN);
 	else
 		refusal_note(NULL);
 }
@@ -452,7 +459,7 @@ static int request_has_landed(void)
 			"see holdfast status, and look whether it has happened",
 			"the log has taken only a part of the change");
 		mirror_receipt_out(&change.out, RECEIPT_FIRST, requests->receipt);
-		write_begin(1); /* step 4 */
+		write_begin(FOR_REQUEST); /* step 4 */
 	} else if (requests->is_partial) {
 		requests->receipt++;
 		requests->has_part = 1;
@@ -466,13 +473,6 @@ static int request_has_landed(void)
 static int changes_log(void)
 {
 	return change.out.at > page + RECEIPT_BYTES && !member_is_true(change.request, "preview");
-}
-
-/* S1: a node that was just cut off has a lease, and a stale mirror. So a request that changes nothing writes its receipts. */
-static int has_to_write(void)
-{
-	return changes_log() ||
-	       !(change.trusts_mirror || member_is_true(change.request, "preview"));
 }
 
 static void request_take(void)
@@ -505,8 +505,14 @@ static void request_take(void)
 		json_decref(requests->answer);
 		requests->answer = json_incref(change.answer);
 	}
-	if (!has_to_write()) {
+	if (member_is_true(change.request, "preview")) {
 		request_end(&change.err);
+		return;
+	}
+	/* S1: the mirror may be stale. So a request that changes nothing writes its receipts, or at least asks clusterd. */
+	if (!changes_log() && change.is_routine && !requests->was_checked) {
+		requests->was_checked = 1;
+		write_begin(FOR_CHECK);
 		return;
 	}
 	if (op->committed)
@@ -514,7 +520,7 @@ static void request_take(void)
 	requests->is_partial = change.is_partial;
 	change.out.end += RECEIPT_BYTES;
 	mirror_receipt_out(&change.out, RECEIPT_LAST, requests->receipt);
-	write_begin(1);
+	write_begin(FOR_REQUEST);
 }
 
 /* Answer what need not wait for the log. Those requests then end as if their clients had gone. */

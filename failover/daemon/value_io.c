@@ -286,8 +286,8 @@ int value_work_out(struct change *change)
 	if (request_check(name, given, &change->err))
 		return change->err.rc;
 	/* Monitors repeat such a value all the time. */
-	change->trusts_mirror = (unsigned)node == packaged.self &&
-				!member_is_true(change->request, "forever");
+	change->is_routine = (unsigned)node == packaged.self &&
+			     !member_is_true(change->request, "forever");
 	/* An older one must not land after it. */
 	if ((unsigned)node == packaged.self && json_object_get(deferred, name) &&
 	    !member_is_true(change->request, "preview"))

@@ -185,3 +185,39 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	eventually on a sh -c 'holdfast package list --json | grep -q leftovers'
 	run ! on a pgrep -xf 'sleep 901'
 }
+
+score() { nodes ask "$1" value-set "\"name\":\"score\",\"node\":\"$2\",\"value\":$3" | grep '"ok":true'; }
+score_is() { [ "$(nodes ask "$1" values '"name":"score"' | jq -c '[.values[].value]')" = "$2" ]; }
+
+# The request for packaged has arrived, and waits in its socket.
+packaged_is_asked() { on "$1" ss -Hxa src '*packaged*' | awk '$3 { found = 1 } END { exit !found }'; }
+
+log_sum() { cat "$NODES/$1"/state/log* | cksum; }
+
+@test "a value that a node repeats is written only if another has changed it, also unseen" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	on a holdfast package add db --node b -- sleep 901
+	score a a '"1"'
+	before=$(log_sum a)
+	score a a '"1"'
+	[ "$(log_sum a)" = "$before" ]
+	nodes signal STOP a packaged
+	score b a '"2"'
+	score a a '"1"' &
+	asking=$!
+	eventually packaged_is_asked a
+	nodes signal CONT a packaged
+	wait "$asking"
+	eventually score_is b '["1"]'
+}
+
+@test "a node that has lost its log writes each value" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
+	on a holdfast package add db --node a -- sleep 901
+	score b b '"1"'
+	on b prlimit --pid "$(<"$NODES/b/run/clusterd.started")" --fsize=0:unlimited
+	on a holdfast package add other --node a -- sleep 902
+	await a '.replicas == ["a"]'
+	score a b '"2"'
+	! score b b '"1"' || eventually score_is a '["1"]'
+}
