@@ -330,10 +330,12 @@ static int maintenance_begin(struct change *change)
 {
 	struct package_state *state = &change->world.states[change->p];
 	const unsigned dragged_to = look_plan(&change->world)->dragged_to[change->p];
+	const int down = nodes_in(state, COPY_HALTED, COPY_HALTED) |
+			 nodes_in(state, COPY_FAILING, COPY_HALTING);
 
 	/* S5: a wish holds in maintenance too. It would start a copy beside the one that the admin works on. */
-	FOR_EACH_NODE_OF (n, ALL_NODES)
-		if ((state->copies[n].is_asked || n == dragged_to) && !state->copies[n].state)
+	FOR_EACH_NODE_OF (n, down)
+		if (state->copies[n].is_asked || n == dragged_to)
 			return err_set(&change->err, RC_STATE,
 				       "wait for that, or run holdfast package stop",
 				       "package %s: is still to start on %s", name_of(change),

@@ -34,6 +34,15 @@ detach_hangs() {
 	story_is 'a starts'
 }
 
+@test "S5: no maintenance begins while a start waits for the stop on the same node" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	on a holdfast package add db --node a --set 'service_ready_cmd=pgrep -xf "sleep 900"' -- sh -c 'trap "" TERM; exec sleep 900'
+	run ! on a holdfast package stop -t 1 db
+	run ! on a holdfast package start -t 1 db
+	run -1 on a holdfast package maintain -t 1 db
+	[[ $output == *'package db: is still to start on a'* ]]
+}
+
 @test "S5: no maintenance begins while a move waits, and a move that has failed does not come later" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
 	on a holdfast package add db --node a --node b -- sleep 900
