@@ -190,6 +190,24 @@ static void a_claim_ends_with_a_later_answer_of_its_boot(void **state)
 	assert_string_equal(packaged.doubts[B], "");
 }
 
+static void s5_a_doubt_stays_in_the_log_until_all_have_answered(void **state)
+{
+	(void)state;
+	b_claims("first");
+	assert_false(turn_take());
+	b_is_silent();
+	packaged.since++;
+	assert_false(hands_enter(&packaged.world));
+	b_runs_db("first");
+	assert_false(hands_enter(&packaged.world));
+	hands_boots_out(NULL, &packaged.world);
+	assert_string_equal(packaged.doubts[B], "first");
+	assert_false(turn_take());
+	turn_take();
+	assert_int_equal(packaged.world.states[0].copies[B].state, COPY_DETACHED);
+	assert_string_equal(packaged.doubts[B], "");
+}
+
 static void s5_a_claim_on_this_machine_brings_new_questions(void **state)
 {
 	(void)state;
@@ -299,6 +317,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(a_claim_ends_with_a_later_answer_of_its_boot,
+				       membership_begin),
+		cmocka_unit_test_setup(s5_a_doubt_stays_in_the_log_until_all_have_answered,
 				       membership_begin),
 		cmocka_unit_test_setup(s5_a_claim_on_this_machine_brings_new_questions,
 				       membership_begin),
