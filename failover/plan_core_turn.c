@@ -76,6 +76,7 @@ static int is_fatal(const struct package *package, const struct turn_fact *fact)
 	const uint8_t failure = fact->is_baseless || fact->is_spared || fact->has_inner_lock
 					? FAILURE_NONE
 					: fact->failure;
+	const uint8_t halt_failure = fact->is_halt_spared ? FAILURE_NONE : fact->halt_failure;
 
 	/* The operator has seen that failure, perhaps long ago. */
 	if (fact->is_by_hand)
@@ -83,7 +84,7 @@ static int is_fatal(const struct package *package, const struct turn_fact *fact)
 	return (fact->state == COPY_BLOCKED && !package->blocks) ||
 	       (failure == FAILURE_SERVICE && fact->fails_fast) ||
 	       (package->node_fails_fast &&
-		(matrix[failure].resets || matrix[fact->halt_failure].resets));
+		(matrix[failure].resets || matrix[halt_failure].resets));
 }
 
 /* A reset heals neither what cannot start, nor what has cost this node a reset before. Without the bar, which outlasts

@@ -93,7 +93,7 @@ void base_loss_fact(unsigned p, struct turn_fact *fact)
 	fact->is_spared |= !is_gone && lacks_base(p, 1);
 	fact->is_baseless = is_gone || (local->order.is_baseless && !fact->is_spared);
 	if (fact->lacks && (is_gone || fact->is_spared))
-		local->sound_with = 0;
+		local->was_sound = 0;
 	if (!(fact->is_baseless || fact->is_spared) ||
 	    !(is_stopping || fact->state == COPY_FAILING))
 		return;

@@ -161,6 +161,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 	fact->failure = (uint8_t)local->report.failure;
 	fact->halt_failure = (uint8_t)local->report.halt_failure;
 	fact->is_spared = (uint8_t)local->report.is_spared;
+	fact->is_halt_spared = (uint8_t)local->report.is_halt_spared;
 	fact->has_inner_lock = (uint8_t)local->report.has_inner_lock;
 	fact->fails_fast = (uint8_t)local->report.fails_fast;
 }

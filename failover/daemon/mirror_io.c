@@ -220,6 +220,7 @@ static void slot_take(unsigned p)
 	package = allocated(malloc(sizeof *package));
 	if (package_read(package, "the log", text, strlen(text), &err) == 0) {
 		packaged.world.packages[p] = package;
+		machine_local(package->name)->was_sound = 0;
 		return;
 	}
 	free(package);

@@ -148,8 +148,7 @@ struct local {
 	unsigned revivals;     /* in quick succession */
 	unsigned unread_pings; /* in a row */
 	int has_hung;	       /* a keeper of this copy has, before */
-	uint32_t
-		sound_with; /* the checksum of the file under which it last lacked nothing; 0: none */
+	int was_sound;	       /* it has lacked nothing at some time under its present file */
 };
 
 struct local *machine_local(const char *name);

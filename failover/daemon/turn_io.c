@@ -267,13 +267,12 @@ static int actions_prepare(void)
 static void lack_judge(unsigned p, int is_sound, struct turn_fact *fact)
 {
 	struct local *local = machine_local(packaged.world.packages[p]->name);
-	const uint32_t file = file_sum(p);
 
 	if (!fact->state || fact->is_unleased || packaged.world.states[p].is_maintained)
-		local->sound_with = 0;
+		local->was_sound = 0;
 	else if (is_sound)
-		local->sound_with = file;
-	fact->is_lack_old = local->sound_with != file;
+		local->was_sound = 1;
+	fact->is_lack_old = !local->was_sound;
 }
 
 /* S1: that the log shows no lack here is no promise yet. A node whose former boot is lost tells of none. */

@@ -115,7 +115,8 @@ struct keep_run {
 	unsigned
 		cycles; /* a cycle is the restart of an agent or a unit, with all that follows it */
 	int is_cycling;
-	int is_spared; /* its failure came in maintenance, or is none of a resource */
+	int is_spared;	    /* its failure came in maintenance, or is none of a resource */
+	int is_halt_spared; /* the failure of its halt came in maintenance */
 };
 
 /* As in struct keeper_order. */

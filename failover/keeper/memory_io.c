@@ -35,6 +35,7 @@ static const struct field run_fields[] = {
 	RUN(is_spared),
 	RUN(is_left),
 	RUN(has_inner_lock),
+	RUN(is_halt_spared),
 	{ 0 },
 };
 
@@ -219,6 +220,7 @@ int report_save(const struct keeper_core *core)
 					.halt_failure = core->run.halt_failure,
 					.fails_fast = core->run.fails_fast,
 					.is_spared = core->run.is_spared,
+					.is_halt_spared = core->run.is_halt_spared,
 					.has_inner_lock = core->run.has_inner_lock,
 					.has_leftovers = core->run.has_leftovers,
 					.is_revoked = core->run.is_revoked,

@@ -93,6 +93,37 @@ resource_fails() {
 	run ! is_off a
 }
 
+fail_fast_set() {
+	sed -i "s/^node_fail_fast_enabled.*/node_fail_fast_enabled $1/" db.conf
+	op b package-apply "texts: [$(jq -Rs . db.conf)]"
+}
+
+@test "nor does a subnet that was down when an earlier file came back" {
+	begin yes : : 'monitored_subnet 10.13.2.0'
+	fail_fast_set no
+	nodes unplug b 2
+	eventually package_is b db '.nodes[1].lacks == "network"'
+	nodes unplug a 2
+	eventually package_is b db '.nodes[0].lacks == "network"'
+	fail_fast_set yes
+	nodes plug b 2
+	runs_on b db
+	run ! is_off a
+	nodes plug a 2
+}
+
+@test "nor does a halt that has timed out in maintenance, and ends after it" {
+	printf '#!/bin/sh\n[ "$1" != stop ] || until [ -e %s/go ]; do sleep 0.1; done\n' "$PWD" | install /dev/stdin first
+	begin yes : 'sleep 900' 'halt_script_timeout 3' "external_pre_script $PWD/first"
+	on b holdfast package maintain db
+	op b package-stop 'name: "db"'
+	eventually has_said 'db did not stop in order'
+	op b package-set 'name: "db", maintenance: false'
+	touch go
+	eventually package_is b db '.settled and .on == []'
+	run ! has_said 'a resets itself'
+}
+
 @test "a service fails" { service_fails no; }
 @test "a service fails fast" { service_fails yes; }
 @test "run script, exit 1" { run_exits no 1; }

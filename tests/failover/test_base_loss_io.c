@@ -81,7 +81,7 @@ static void each_state_of_the_base_has_its_verdict(void **state)
 					  .state = COPY_RUNNING,
 					  .lacks = FAILURE_VALUE };
 
-		own.sound_with = 1;
+		own.was_sound = 1;
 		app.dependencies[0].condition = rows[i].condition;
 		app.dependencies[0].location = ON_DIFFERENT_NODE;
 		packaged.world.states[BASE].is_maintained = rows[i].is_maintained;
@@ -91,7 +91,7 @@ static void each_state_of_the_base_has_its_verdict(void **state)
 		base_loss_fact(APP, &fact);
 		assert_int_equal(fact.is_baseless, rows[i].is_baseless);
 		assert_int_equal(fact.is_spared, rows[i].is_spared);
-		assert_int_equal(own.sound_with, !fact.is_baseless && !fact.is_spared);
+		assert_int_equal(own.was_sound, !fact.is_baseless && !fact.is_spared);
 	}
 }
 

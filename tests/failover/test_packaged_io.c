@@ -992,8 +992,8 @@ static void no_member_of_an_order_or_a_report_is_lost(void **state)
 {
 	static const struct keeper_order order = { 1, 1, 1, { 1 }, 1, 1, 1, 1, 1,
 						   1, 1, 1, 1,	   1, 1, 1, 1, "a" };
-	static const struct keeper_report report = { 1, 1, 1, 1, 1, 1, 1, 1, 1,	  1,   1,
-						     1, 1, 1, 1, 1, 0, 0, 1, "a", "b", "c" };
+	static const struct keeper_report report = { 1, 1, 1, 1, 1, 1, 1, 1, 1,	  1,   1,   1,
+						     1, 1, 1, 1, 1, 0, 0, 1, "a", "b", "c", "d" };
 	static struct keeper_order order_read;
 	static struct keeper_report report_read;
 	struct err err;
