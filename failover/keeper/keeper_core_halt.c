@@ -147,6 +147,9 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		/* An unmount thaws, and that may let a service end. Others would need the mount for their stop. */
 		above_retry(core, item, RESOURCE_FILE_SYSTEM, RESOURCE_SERVICE);
 		above_retry(core, item, RESOURCE_VOLUMES, RESOURCE_FILE_SYSTEM);
+		/* An agent may have waited for a server that hung. */
+		above_retry(core, item, RESOURCE_UNIT, RESOURCE_AGENT);
+		above_retry(core, item, RESOURCE_SERVICE, RESOURCE_AGENT);
 		return;
 	}
 	if (outcome == OUTCOME_NOT_UNDONE) {

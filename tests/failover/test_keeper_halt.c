@@ -273,6 +273,26 @@ static void a_stuck_unmount_is_tried_again_when_its_group_has_stopped(void **sta
 	THEN(DONE(0), "release");
 }
 
+static void a_stuck_agent_is_tried_again_when_its_server_has_stopped(void **state)
+{
+	static const char *const packages[] = { DISK SERVICE AGENT,
+						DISK "systemd_unit u.service\n" AGENT };
+
+	(void)state;
+	for (int p = 0; p < 2; p++) {
+		running(packages[p], 1);
+		THEN(tell(COPY_HALTED, 0), "stop3 [halting]");
+		for (int i = 0; i < 3; i++)
+			FAILS(3);
+		THEN(FAILS(3), "stop2");
+		THEN(DONE(2), "kill3");
+		/* Once. */
+		THEN(p ? FAILS(3) : DONE(3), "stop1");
+		THEN(DONE(1), "clear0");
+		THEN(DONE(0), p ? "revoke" : "release");
+	}
+}
+
 static void haste_is_no_failure(void **state)
 {
 	(void)state;
@@ -352,6 +372,7 @@ int main(void)
 		cmocka_unit_test(an_agent_that_has_never_worked_blocks_only_by_its_processes),
 		cmocka_unit_test(a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all),
 		cmocka_unit_test(a_stuck_unmount_is_tried_again_when_its_group_has_stopped),
+		cmocka_unit_test(a_stuck_agent_is_tried_again_when_its_server_has_stopped),
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
 		cmocka_unit_test(a_start_that_has_vanished_is_stopped),
