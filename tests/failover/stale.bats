@@ -211,13 +211,15 @@ log_sum() { cat "$NODES/$1"/state/log* | cksum; }
 	eventually score_is b '["1"]'
 }
 
-@test "a node that has lost its log writes each value" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
+@test "S1: a member that has lost its log acknowledges no value that it has not written" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 8s'
 	on a holdfast package add db --node a -- sleep 901
-	score b b '"1"'
+	on b cmsetresource -r score 1
 	on b prlimit --pid "$(<"$NODES/b/run/clusterd.started")" --fsize=0:unlimited
-	on a holdfast package add other --node a -- sleep 902
-	await a '.replicas == ["a"]'
+	on b cmmodnode -p
+	await b '.replicas == ["a"]'
+	eventually on b cmsetresource -r score 1
+	nodes cut a b
 	score a b '"2"'
-	! score b b '"1"' || eventually score_is a '["1"]'
+	run ! on b timeout 2 cmsetresource -r score 1
 }
