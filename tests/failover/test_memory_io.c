@@ -40,7 +40,10 @@ static void every_flag_of_an_item_is_handed_on(void **state)
 	former.core.package = next.core.package = &package;
 	assert_int_equal(group_name_new(former.group, &err), 0);
 	memset((char *)former.core.items + from, 1, bytes);
-	memset(&former.core.run, 'x', sizeof former.core.run);
+	/* All of it, but for any padding at its end. */
+	_Static_assert(sizeof former.core.run - offsetof(struct keep_run, is_halt_spared) <= 8,
+		       "its last member");
+	memset(&former.core.run, 'x', offsetof(struct keep_run, is_halt_spared) + sizeof(int));
 	former.core.run.why[KEEP_TEXT_BYTES - 1] = former.core.run.halt_why[KEEP_TEXT_BYTES - 1] =
 		'\0';
 	memory_save(&former);
