@@ -232,6 +232,9 @@ static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
 	if (!mono_before(before, core->lease_until) ||
 	    view_core_reached(core, now, core->lease_until))
 		return;
+	/* The network may be back for all. Then those who are still silent are heard in a moment. */
+	if (!core->is_quorate && own(core)->suspects & core->view.members)
+		core->hopeful_until = mono_add_ms(now, timing_listen_ms(config->member_ms));
 	core->is_quorate = 1;
 	core->is_refused = 0;
 	action = view_core_act(out, VIEW_LEASE);
@@ -414,7 +417,8 @@ static void change_step(struct view_core *core, const struct view_facts *facts,
 		core->clique = plan.clique;
 		core->due_since = core->ask_at = facts->now;
 	}
-	since = core->due_since;
+	since = mono_before(core->due_since, core->hopeful_until) ? core->hopeful_until
+								  : core->due_since;
 	if (plan.is_disputed)
 		since = mono_add_ms(since,
 				    timing_dispute_ms(core->config.member_ms, plan.is_worse));
