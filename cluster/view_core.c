@@ -232,9 +232,6 @@ static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
 	if (!mono_before(before, core->lease_until) ||
 	    view_core_reached(core, now, core->lease_until))
 		return;
-	/* The network may be back for all. Then those who are still silent are heard in a moment. */
-	if (!core->is_quorate && own(core)->suspects & core->view.members)
-		core->hopeful_until = mono_add_ms(now, timing_listen_ms(config->member_ms));
 	core->is_quorate = 1;
 	core->is_refused = 0;
 	action = view_core_act(out, VIEW_LEASE);
@@ -271,10 +268,16 @@ static nodes_t as_good_as_silent(struct view_core *core, const struct view_facts
 	return nodes;
 }
 
+static int hears_a_majority(struct view_core *core)
+{
+	return view_is_quorum(&core->view, core->view.members & ~own(core)->suspects, 0);
+}
+
 static void suspects_step(struct view_core *core, const struct view_facts *facts)
 {
 	nodes_t silent = ~(facts->heard | node_bit(core->config.self));
 	mono_t awake = mono_add_ms(facts->now, timing_listen_ms(core->config.member_ms));
+	const int was_cut_off = own(core)->state == NODE_MEMBER && !hears_a_majority(core);
 
 	/* The silence of others means nothing to a node that has not listened. */
 	if (facts->woke_late && mono_before(core->patient_until, awake))
@@ -285,6 +288,9 @@ static void suspects_step(struct view_core *core, const struct view_facts *facts
 		own(core)->suspects = silent | as_good_as_silent(core, facts);
 	else
 		own(core)->suspects &= silent;
+	/* The network may be back for all. Then those who are still silent are heard in a moment. */
+	if (was_cut_off && hears_a_majority(core) && own(core)->suspects & core->view.members)
+		core->hopeful_until = awake;
 
 	own(core)->shaky = 0;
 	FOR_EACH_NODE (n, core->config.nodes & ~node_bit(core->config.self)) {

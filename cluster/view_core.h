@@ -159,7 +159,7 @@ struct view_core {
 	mono_t counts_until[VIEW_SLOTS];   /* then one that does not learn the view is a suspect */
 	mono_t shaky_until[VIEW_SLOTS];
 	mono_t patient_until; /* nobody becomes a suspect before */
-	mono_t hopeful_until; /* quorum is back without some members: no view is claimed before */
+	mono_t hopeful_until; /* a majority is heard again, but not all: no view is claimed before */
 	mono_t named_by;      /* an heir waits so long for its view, and then renews without it */
 	mono_t deadline;
 	int is_quorate;
