@@ -113,7 +113,10 @@ fail_fast_set() {
 }
 
 @test "nor does a halt that has timed out in maintenance, and ends after it" {
-	printf '#!/bin/sh\n[ "$1" != stop ] || until [ -e %s/go ]; do sleep 0.1; done\n' "$PWD" | install /dev/stdin first
+	install /dev/stdin first <<-SCRIPT
+		#!/bin/sh
+		[ "\$1" != stop ] || until [ -e $PWD/go ]; do sleep 0.1; done
+	SCRIPT
 	begin yes : 'sleep 900' 'halt_script_timeout 3' "external_pre_script $PWD/first"
 	on b holdfast package maintain db
 	op b package-stop 'name: "db"'
