@@ -45,6 +45,8 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	eventually package_is b db '.on != [] or (.why | contains("a is paused"))'
 	eventually op b package-start 'name: "db"'
 	runs_on b db
+	# S12: nor can it tell that the log has forgotten each node that was removed.
+	[[ $(nodes ask a packages-allow '"adds":true') == *'has not forgotten a removed node'* ]]
 	on a umount $file
 	await a .config.in_force
 	started 'db a,db b'

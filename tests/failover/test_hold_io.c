@@ -360,6 +360,19 @@ static void the_mark_outlasts_a_revocation(void **state)
 	close(client);
 }
 
+/* S5: no cluster ejects its key. */
+static void a_copy_by_hand_is_not_revoked(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct keeper keeper = { .package = &package,
+					      .group = "group",
+					      .order.is_by_hand = 1 };
+	struct err why;
+
+	(void)state;
+	assert_int_equal(hold_revoke(&keeper, &why), RC_UNSUPPORTED);
+}
+
 /* Its disk may hang, and then the revocation is all that can spare the node. */
 static void a_free_that_hangs_holds_up_no_revocation(void **state)
 {
@@ -432,6 +445,7 @@ int main(void)
 		cmocka_unit_test(no_disk_leaves_the_care_of_lockd_without_a_mark),
 		cmocka_unit_test(no_lock_is_held_without_its_mark),
 		cmocka_unit_test(the_mark_outlasts_a_revocation),
+		cmocka_unit_test(a_copy_by_hand_is_not_revoked),
 		cmocka_unit_test(a_free_that_hangs_holds_up_no_revocation),
 		cmocka_unit_test(a_loop_device_bars_the_lock),
 	};
