@@ -488,6 +488,15 @@ static void forced(struct node *node, const struct view *view)
 	world->acknowledged = kept;
 }
 
+/* Whoever saved such an override may pass it on to others that were declared off. */
+static int is_void(struct cluster_world *world, uint64_t epoch)
+{
+	EACH_NODE (node, world)
+		if (node->void_epoch == epoch)
+			return 1;
+	return 0;
+}
+
 static void decided(struct node *node, const struct view *view)
 {
 	struct cluster_world *world = node->world;
@@ -500,7 +509,7 @@ static void decided(struct node *node, const struct view *view)
 			 (ull)view->epoch);
 	if (same && node->is_quorate && same < known(world, node->view.epoch))
 		VIOLATED("two sides: n%u adopts a view that was overridden", node->number);
-	if (same || (view->epoch == node->void_epoch && !node->view.epoch))
+	if (same || (is_void(world, view->epoch) && !node->is_quorate))
 		return;
 	if (view->declared_off || view->epoch % VIEW_ERA_EPOCHS == 0)
 		world->overridden_at = world->sim.now_ns;
