@@ -9,6 +9,7 @@
 
 bats_require_minimum_version 1.5.0
 load fence
+load ../wait
 
 # ---- use ----
 
@@ -378,11 +379,11 @@ load fence
 	printf 'FENCE_DEVICE human\n  FENCE_AGENT fence_meatware\n  FENCE_OPTION dir %s\n' "$PWD/requests" >>holdfast.conf
 	printf 'NODE_NAME node7\n  FENCE_LEVEL 1 human:node7\n' >>holdfast.conf
 	holdfast fence off --progress -t 60 node7 >out 2>err &
-	for _ in $(seq 1200); do
-		[ ! -s err ] || break
-		read -rt 0.05 <> <(:) || true
-	done
+	eventually test -s err
 	[ "$(cat err)" = 'holdfast fence off: node7 needs a human: run holdfast fence ack node7' ]
+	# The line does not wait for the agent, which may be slow to start.
+	is_asked() { holdfast fence ack --json | grep -q '"waiting"'; }
+	eventually is_asked
 	run -0 answering 'as you see it'=off 'exact name'=node7 -- holdfast fence ack node7
 	wait $!
 	grep -q 'node7  off, proven' out
