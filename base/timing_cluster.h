@@ -123,6 +123,13 @@ static inline uint32_t timing_listen_ms(uint32_t member_ms)
 	return 2 * timing_beat_ms(member_ms);
 }
 
+/* An outage of the whole network that silences one node for M silences each for longer than this: a heartbeat
+ * may be H old when it begins, and the next may be H away when it ends. */
+static inline uint32_t timing_gap_ms(uint32_t member_ms)
+{
+	return member_ms - 2 * timing_beat_ms(member_ms);
+}
+
 /* A suspicion that others do not share stands so long before it evicts. A link that has healed shows
  * within H. The worse side waits longer, until the better one has had time to decide. */
 static inline uint32_t timing_dispute_ms(uint32_t member_ms, int is_worse)

@@ -375,7 +375,7 @@ static void message_take(struct dispatch *node, unsigned from, const struct mess
 		store_core_heard(&node->store, from, &report->store.version,
 				 vouches ? &message->witnessed : NULL);
 		newcomer_notice(node, from, report);
-		view_core_report(&node->views, from, report, message->head.echo);
+		view_core_report(&node->views, node->now, from, report, message->head.echo);
 		log_core_report(&node->log, from, report);
 	}
 	/* Rule 3: what was sent in an earlier view is void. */

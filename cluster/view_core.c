@@ -268,16 +268,10 @@ static nodes_t as_good_as_silent(struct view_core *core, const struct view_facts
 	return nodes;
 }
 
-static int hears_a_majority(struct view_core *core)
-{
-	return view_is_quorum(&core->view, core->view.members & ~own(core)->suspects, 0);
-}
-
 static void suspects_step(struct view_core *core, const struct view_facts *facts)
 {
 	nodes_t silent = ~(facts->heard | node_bit(core->config.self));
 	mono_t awake = mono_add_ms(facts->now, timing_listen_ms(core->config.member_ms));
-	const int was_cut_off = own(core)->state == NODE_MEMBER && !hears_a_majority(core);
 
 	/* The silence of others means nothing to a node that has not listened. */
 	if (facts->woke_late && mono_before(core->patient_until, awake))
@@ -288,9 +282,6 @@ static void suspects_step(struct view_core *core, const struct view_facts *facts
 		own(core)->suspects = silent | as_good_as_silent(core, facts);
 	else
 		own(core)->suspects &= silent;
-	/* The network may be back for all. Then those who are still silent are heard in a moment. */
-	if (was_cut_off && hears_a_majority(core) && own(core)->suspects & core->view.members)
-		core->hopeful_until = awake;
 
 	own(core)->shaky = 0;
 	FOR_EACH_NODE (n, core->config.nodes & ~node_bit(core->config.self)) {
@@ -399,6 +390,24 @@ static int another_claims(const struct view_core *core, nodes_t clique)
 	return 0;
 }
 
+/* One who stays is heard again after a long gap. If the network is back for all, the suspects are heard in a moment.
+ * Gaps that follow each other put a claim off only once. */
+static mono_t listened_until(struct view_core *core)
+{
+	const uint32_t listen_ms = timing_listen_ms(core->config.member_ms);
+	mono_t until = core->due_since;
+
+	if (own(core)->state != NODE_MEMBER || !(own(core)->suspects & core->view.members))
+		return until;
+	FOR_EACH_NODE (n, core->clique & ~node_bit(core->config.self)) {
+		const mono_t end = mono_add_ms(core->gap_ended_at[n], listen_ms);
+
+		if (mono_before(until, end))
+			until = end;
+	}
+	return mono_min(until, mono_add_ms(core->due_since, listen_ms));
+}
+
 static void change_step(struct view_core *core, const struct view_facts *facts,
 			struct view_out *out)
 {
@@ -423,8 +432,7 @@ static void change_step(struct view_core *core, const struct view_facts *facts,
 		core->clique = plan.clique;
 		core->due_since = core->ask_at = facts->now;
 	}
-	since = mono_before(core->due_since, core->hopeful_until) ? core->hopeful_until
-								  : core->due_since;
+	since = listened_until(core);
 	if (plan.is_disputed)
 		since = mono_add_ms(since,
 				    timing_dispute_ms(core->config.member_ms, plan.is_worse));
@@ -499,10 +507,16 @@ void view_core_view(struct view_core *core, const struct view *view)
 		core->is_quorate = 0;
 }
 
-void view_core_report(struct view_core *core, unsigned from, const struct report *report,
-		      mono_t echo)
+void view_core_report(struct view_core *core, mono_t now, unsigned from,
+		      const struct report *report, mono_t echo)
 {
+	const mono_t gap_is_long_at = mono_add_ms(core->reported_at[from],
+						  timing_gap_ms(core->config.member_ms));
+
 	assert(from != core->config.self);
+	if (mono_before(gap_is_long_at, now))
+		core->gap_ended_at[from] = now;
+	core->reported_at[from] = now;
 	core->reports[from] = *report;
 	core->written_after[from] = echo;
 	if (!is_outsider(core, from))

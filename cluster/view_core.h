@@ -155,11 +155,12 @@ struct view_core {
 	struct view_config config;
 	struct view view;
 	struct report reports[VIEW_SLOTS]; /* the newest of each node, and ours */
-	mono_t written_after[VIEW_SLOTS];  /* each report was, on our clock */
-	mono_t counts_until[VIEW_SLOTS];   /* then one that does not learn the view is a suspect */
+	mono_t reported_at[VIEW_SLOTS];	   /* when each came */
+	mono_t gap_ended_at[VIEW_SLOTS];  /* when one last came after timing_gap_ms() without any */
+	mono_t written_after[VIEW_SLOTS]; /* each report was, on our clock */
+	mono_t counts_until[VIEW_SLOTS];  /* then one that does not learn the view is a suspect */
 	mono_t shaky_until[VIEW_SLOTS];
 	mono_t patient_until; /* nobody becomes a suspect before */
-	mono_t hopeful_until; /* a majority is heard again, but not all: no view is claimed before */
 	mono_t named_by;      /* an heir waits so long for its view, and then renews without it */
 	mono_t deadline;
 	int is_quorate;
@@ -187,8 +188,8 @@ void view_core_init(struct view_core *core, mono_t now, const struct view_config
 void view_core_view(struct view_core *core, const struct view *view);
 
 /* The newest report of a peer, and the moment of ours that it echoes. */
-void view_core_report(struct view_core *core, unsigned from, const struct report *report,
-		      mono_t echo);
+void view_core_report(struct view_core *core, mono_t now, unsigned from,
+		      const struct report *report, mono_t echo);
 
 void view_core_claim_failed(struct view_core *core);
 

@@ -52,7 +52,7 @@ static int does(struct view_core *core, const struct report *report, enum view_a
 					  .store = { .version.identity = 21, .is_trusted = 1 } };
 	struct view_out out;
 
-	view_core_report(core, 2, report, now);
+	view_core_report(core, now, 2, report, now);
 	view_core_step(core, &facts, &out);
 	for (size_t i = 0; i < out.count; i++)
 		if (out.actions[i].kind == kind)
@@ -423,7 +423,7 @@ static void word_ends_with_its_request(void **state)
 	(void)state;
 	override_begin(&core);
 	facts.store.version.identity = 21;
-	view_core_report(&core, 2, &report, facts.now);
+	view_core_report(&core, facts.now, 2, &report, facts.now);
 	view_core_step(&core, &facts, &out);
 	assert_int_equal(core.reports[1].declared_off, 4);
 	facts.heard |= 4;
@@ -466,7 +466,7 @@ static void no_decree_beside_a_half_that_may_go_on(void **state)
 	begin(&core);
 	view_core_view(&core, &view);
 	assert_int_equal(view_core_request(&core, start, &override), 0);
-	view_core_report(&core, 2, &report, now);
+	view_core_report(&core, now, 2, &report, now);
 	view_core_step(&core, &facts, &out);
 	assert_false(core.has_decreed);
 	assert_int_equal(out.actions[0].outcome, VIEW_OUTVOTED);
