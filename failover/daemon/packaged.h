@@ -394,8 +394,11 @@ int value_work_out(struct change *change);
 /* Keep what a value-set asks for until the log can take it. Returns 0 if the request does not allow that. */
 int value_defer(const json_t *request);
 
-/* The entry for the next of those values. */
-void value_deferred_out(struct change *change);
+/* The entry for the next of those values. Returns 1 if the turn must be written also without one. */
+int value_deferred_out(struct change *change);
+
+/* That turn is in the log. */
+void value_deferred_committed(void);
 
 /* Entries that remove this node's values of a former boot. */
 void values_tidy(struct bytes_out *out);

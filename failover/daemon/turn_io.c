@@ -368,7 +368,7 @@ static void turn_take(void)
 	/* An action needs a write of its own even if the log seems to say so already: the mirror may be stale. */
 	must_write = actions_prepare() || packaged.modes[self] != mode;
 	values_tidy(&change.out);
-	value_deferred_out(&change);
+	must_write |= value_deferred_out(&change);
 	change.is_partial = !mirror_states_out(&change.out, &change.world) ||
 			    !hands_boots_out(&change.out, &change.world) ||
 			    (must_write &&
@@ -405,6 +405,7 @@ static enum turn_action action_now(unsigned p)
 
 static void turn_act(void)
 {
+	value_deferred_committed();
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		const enum turn_action action = action_now(p);
 

@@ -28,6 +28,7 @@ static struct {
 } subnets;
 
 static json_t *deferred;	     /* values of this node by name; null: removed */
+static json_t *shown;		     /* those that the mirror showed in the last turn */
 static char deferred_path[PATH_MAX]; /* for the next packaged of this boot */
 
 void values_begin(void)
@@ -360,7 +361,7 @@ static int deferred_write(struct change *change, const char *name, json_t *given
 }
 
 /* Two new ones would get the same slot. */
-void value_deferred_out(struct change *change)
+int value_deferred_out(struct change *change)
 {
 	const char *name;
 	json_t *given;
@@ -373,11 +374,25 @@ void value_deferred_out(struct change *change)
 		if (v < VALUES_MAX && !member_text(packaged.values[v], "boot")[0])
 			deferred_set(name, NULL);
 	}
-	json_object_foreach_safe (deferred, next, name, given) {
+	json_decref(shown);
+	shown = allocated(json_object());
+	json_object_foreach (deferred, name, given) {
 		if (deferred_write(change, name, given))
-			return;
-		deferred_set(name, NULL);
+			break;
+		json_object_set(shown, name, given);
 	}
+	return json_object_size(shown) != 0;
+}
+
+/* S1: an older write may have been on its way when the mirror showed them. It cannot land after a later one. */
+void value_deferred_committed(void)
+{
+	const char *name;
+	json_t *given;
+
+	json_object_foreach (shown, name, given)
+		if (json_equal(given, json_object_get(deferred, name)))
+			deferred_set(name, NULL);
 }
 
 /* ---- subnets ---- */

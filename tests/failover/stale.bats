@@ -223,3 +223,20 @@ log_sum() { cat "$NODES/$1"/state/log* | cksum; }
 	score a b '"2"'
 	run ! on b timeout 2 cmsetresource -r score 1
 }
+
+@test "a deferred value outlasts an older write that is still on its way" {
+	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
+	on a holdfast package add db --node a -- sleep 901
+	score b b '"0"'
+	nodes signal STOP c clusterd
+	score b b '"1","may_defer":true' | grep deferred
+	score b b '"0","may_defer":true' | grep deferred
+	nodes restart b packaged
+	# Its first turn sees a log that seems to have the value.
+	eventually sh -c '"$0" ask b packages | grep -q "\"quorate\":true"' "$BATS_TEST_DIRNAME/../cluster/nodes.sh"
+	nodes signal CONT c clusterd
+	eventually grep -qx '{}' "$NODES"/b/run/packaged*.values
+	# Another write of b is committed after all of those.
+	on b cmsetresource -r other 1
+	score_is b '["0"]'
+}

@@ -161,9 +161,14 @@ int value_defer(const json_t *request)
 	return 0;
 }
 
-void value_deferred_out(struct change *of)
+int value_deferred_out(struct change *of)
 {
 	(void)of;
+	return 0;
+}
+
+void value_deferred_committed(void)
+{
 }
 
 void removed_forget(struct change *of)
