@@ -43,6 +43,19 @@ detach_hangs() {
 	[[ $output == *'package db: is still to start on a'* ]]
 }
 
+@test "S5: nor while it waits for the stop of a copy that has failed" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	on a holdfast package add db --node a --set service_restart=none -- sleep 901
+	on a holdfast package add web --node a --set dependency_name=db --set 'dependency_condition=db = up' \
+		--set 'service_ready_cmd=pgrep -xf "sleep 900"' -- sh -c 'trap "" TERM; exec sleep 900'
+	on a pkill -xf 'sleep 901'
+	is_failing() { nodes ask a packages | grep -q '"failing"'; }
+	eventually is_failing
+	run ! on a holdfast package start -t 1 -n a db
+	run -1 on a holdfast package maintain -t 1 db
+	[[ $output == *'package db: is still to start on a'* ]]
+}
+
 @test "S5: no maintenance begins while a move waits, and a move that has failed does not come later" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
 	on a holdfast package add db --node a --node b -- sleep 900

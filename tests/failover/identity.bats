@@ -109,7 +109,7 @@ thin_disks() {
 	nodes power off b
 	nodes power on b
 	on b ln -s shared/other /run/name
-	await b '.members == ["a", "b"] and .lost == []'
+	await b '.quorate and .replicas == ["a", "b"] and .lost == []'
 	eventually says_other_disks b
 	nodes power off a
 	b_is_refused

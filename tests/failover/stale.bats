@@ -224,6 +224,8 @@ log_sum() { cat "$NODES/$1"/state/log* | cksum; }
 	run ! on b timeout 2 cmsetresource -r score 1
 }
 
+nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.values; }
+
 @test "a deferred value outlasts an older write that is still on its way" {
 	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
 	on a holdfast package add db --node a -- sleep 901
@@ -233,10 +235,38 @@ log_sum() { cat "$NODES/$1"/state/log* | cksum; }
 	score b b '"0","may_defer":true' | grep deferred
 	nodes restart b packaged
 	# Its first turn sees a log that seems to have the value.
-	eventually sh -c '"$0" ask b packages | grep -q "\"quorate\":true"' "$BATS_TEST_DIRNAME/../cluster/nodes.sh"
+	is_current() { nodes ask b packages | grep -q '"quorate":true'; }
+	eventually is_current
 	nodes signal CONT c clusterd
-	eventually grep -qx '{}' "$NODES"/b/run/packaged*.values
+	nothing_is_deferred b
 	# Another write of b is committed after all of those.
 	on b cmsetresource -r other 1
 	score_is b '["0"]'
+}
+
+@test "a deferred value does not undo a later one of its own node" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
+	on a holdfast package add db --node a -- sleep 901
+	nodes signal STOP a clusterd
+	for value in 1 2; do score b b "\"$value\",\"may_defer\":true" | grep deferred; done
+	nodes signal STOP b packaged
+	score b b '"3"' &
+	asking=$!
+	eventually packaged_is_asked b
+	nodes signal CONT b packaged
+	nodes signal CONT a clusterd
+	wait "$asking"
+	nothing_is_deferred b
+	score_is b '["3"]'
+}
+
+@test "S1: a node without quorum vouches for no version of its table" {
+	cluster 3 --lock none --watchdog 60
+	members a b c
+	seen=$(nodes ask b table-get | jq -c '.facts | {epoch, version}' | tr -d '{}')
+	nodes ask b table-check "$seen" | grep '"ok":true'
+	nodes cut a b
+	nodes cut b c
+	await b '.quorate | not'
+	nodes ask b table-check "$seen" | grep 'may have changed'
 }

@@ -641,18 +641,44 @@ static void nothing_starts_with_an_old_cluster_file(void **state)
 	assert_int_equal(ways_up(), START | PROMOTE | ATTACH | GIVE_BACK);
 }
 
+static int claims_a_start(void)
+{
+	packaged.world.states[0] = written = (struct package_state){ .is_enabled = 1 };
+	db->report = (struct keeper_report){ 0 };
+	db->has_keeper = 0;
+	packaged.epoch++;
+	packaged.has_changed = 1;
+	turn_settle();
+	return written.copies[1].state == COPY_STARTING;
+}
+
+static void nothing_starts_until_each_member_has_told(void **state)
+{
+	(void)state;
+	lease_renew(3600000);
+	conf.node_set = 1;
+	packaged.rest_until = db->failed_at = (mono_t){ 0 };
+	for (unsigned n = 2; n <= CLUSTER_NODES_MAX; n++) {
+		const enum table_mode mode = packaged.modes[n];
+		int claims;
+
+		packaged.incarnations[n] = n;
+		packaged.modes[n] = TABLE_UNTOLD;
+		claims = claims_a_start();
+		packaged.incarnations[n] = 0;
+		packaged.modes[n] = mode;
+		assert_false(claims);
+	}
+	assert_true(claims_a_start());
+}
+
 /* The log has taken the claim of a start, and then this file. */
 static unsigned starts_after(char *text)
 {
 	char *const former = packaged.texts[0];
 
-	packaged.world.states[0] = (struct package_state){ .is_enabled = 1 };
-	db->report = (struct keeper_report){ 0 };
-	db->has_keeper = starts = 0;
-	packaged.epoch++;
-	packaged.has_changed = 1;
-	turn_settle();
-	assert_int_equal(written.copies[1].state, COPY_STARTING);
+	starts = 0;
+	assert_true(claims_a_start());
 	put_answer(NULL);
 	packaged.world.states[0] = written;
 	packaged.texts[0] = text;
@@ -1072,6 +1098,7 @@ int main(void)
 		cmocka_unit_test(
 			a_longer_stop_timeout_does_not_shorten_the_stop_under_an_old_lease),
 		cmocka_unit_test(nothing_starts_with_an_old_cluster_file),
+		cmocka_unit_test(nothing_starts_until_each_member_has_told),
 		cmocka_unit_test(nothing_starts_by_a_turn_from_before_its_file),
 		cmocka_unit_test(nothing_starts_by_a_turn_from_before_a_claim),
 		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
