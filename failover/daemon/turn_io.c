@@ -43,6 +43,7 @@ static struct {
 	uintptr_t token;
 	int is_request; /* the first of `requests` */
 	int is_check;	/* it only asks clusterd whether the mirror is current */
+	int has_landed; /* the last real write was committed: so no older one of this node can still land */
 	json_int_t epoch, version;
 	mono_t sent_at, again_at;
 	char *whys[PACKAGES_MAX];
@@ -123,8 +124,10 @@ static void written(void *token, const json_t *answer, const struct err *err)
 {
 	if (writing.stage != SENT || (uintptr_t)token != writing.token)
 		return;
-	if (!writing.is_check)
+	if (!writing.is_check) {
 		refusal_note(err);
+		writing.has_landed = !err;
+	}
 	writing.stage = err ? REFUSED : COMMITTED;
 	writing.again_at = mono_add_ms(clock_now(), AGAIN_MS);
 	if (!err)
@@ -140,6 +143,7 @@ static void write_begin(enum purpose purpose)
 	writing.sent_at = clock_now();
 	writing.is_request = purpose != FOR_TURN;
 	writing.is_check = purpose == FOR_CHECK;
+	writing.has_landed &= writing.is_check;
 	writing.epoch = packaged.epoch;
 	writing.version = packaged.version;
 	if (rpc_link_ask(&packaged.clusterd, writing.is_check ? "table-check" : "table-put",
@@ -510,7 +514,7 @@ static void request_take(void)
 		return;
 	}
 	/* S1: the mirror may be stale. So a request that changes nothing writes its receipts, or at least asks clusterd. */
-	if (!changes_log() && change.is_routine && !requests->was_checked) {
+	if (!changes_log() && change.is_routine && writing.has_landed && !requests->was_checked) {
 		requests->was_checked = 1;
 		write_begin(FOR_CHECK);
 		return;

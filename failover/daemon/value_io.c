@@ -4,7 +4,8 @@
  *
  * A value is a JSON object in the log: `node` (0: the cluster), `name`, `value`, and `boot` unless it lasts for ever. A value
  * that another node has set has an empty `boot` until its own node fills that in.
- * What an agent sets in a stop without quorum is deferred: only this node knows it, until the log takes it.
+ * What an agent sets in a stop without quorum is deferred: only this node knows it, until the log takes it. It replaces what
+ * this node knew then, and yields to what another node has set unseen.
  */
 #include <errno.h>
 #include <unistd.h>
@@ -27,7 +28,8 @@ static struct {
 	mono_t joined_at; /* when that has last changed */
 } subnets;
 
-static json_t *deferred;	     /* values of this node by name; null: removed */
+static json_t *
+	deferred; /* by name: [a value of this node or null for none, what it replaces in the log] */
 static json_t *shown;		     /* those that the mirror showed in the last turn */
 static char deferred_path[PATH_MAX]; /* for the next packaged of this boot */
 
@@ -49,13 +51,23 @@ void values_begin(void)
 	deferred = json_object();
 }
 
+/* NULL: there is none. An older packaged kept the bare value. */
+static json_t *deferred_get(const char *name)
+{
+	json_t *entry = json_object_get(deferred, name);
+
+	return json_is_array(entry) ? json_array_get(entry, 0) : entry;
+}
+
 /* NULL: it is deferred no longer. A full folder must not fail a stop, nor leave older values for the next packaged. */
-static void deferred_set(const char *name, const json_t *given)
+static void deferred_set(const char *name, const json_t *given, const json_t *replaced)
 {
 	char *text;
 
 	if (given)
-		json_object_set_new(deferred, name, json_deep_copy(given));
+		json_object_set_new(
+			deferred, name,
+			json_pack("[o, o?]", json_deep_copy(given), json_deep_copy(replaced)));
 	else
 		json_object_del(deferred, name);
 	text = allocated(json_dumps(deferred, JSON_COMPACT));
@@ -96,12 +108,20 @@ static unsigned value_find(unsigned node, const char *name)
 	return v;
 }
 
+/* What the mirror has of this node; NULL: nothing. */
+static const json_t *own_value(const char *name)
+{
+	const unsigned v = value_find(packaged.self, name);
+
+	return v < VALUES_MAX ? packaged.values[v] : NULL;
+}
+
 static const char *value_of(unsigned node, const char *name)
 {
 	const unsigned v = value_find(node, name);
 
-	if (node == packaged.self && json_object_get(deferred, name))
-		return json_string_value(json_object_get(deferred, name)) ?: "unknown";
+	if (node == packaged.self && deferred_get(name))
+		return json_string_value(deferred_get(name)) ?: "unknown";
 	return v < VALUES_MAX && !is_stale(packaged.values[v])
 		       ? member_text(packaged.values[v], "value")
 		       : "unknown";
@@ -143,7 +163,7 @@ void values_run(struct rpc_call *call)
 	const char *name = member_text(call->request, "name"),
 		   *node = member_text(call->request, "node");
 	json_t *answer = json_pack("{s:[]}", "values");
-	const char *own = json_string_value(json_object_get(deferred, name));
+	const char *own = json_string_value(deferred_get(name));
 
 	if (own && !member_number(call->request, "from") &&
 	    (!node[0] || strcmp(node, node_name(packaged.self)) == 0))
@@ -156,7 +176,7 @@ void values_run(struct rpc_call *call)
 		if (!it || is_stale(it) || (name[0] && !member_is(it, "name", name)) ||
 		    (node[0] && strcmp(node, owner) != 0))
 			continue;
-		if (n == packaged.self && json_object_get(deferred, name))
+		if (n == packaged.self && deferred_get(name))
 			continue;
 		if (!look_page_add(
 			    answer, "values",
@@ -166,8 +186,8 @@ void values_run(struct rpc_call *call)
 	rpc_call_ok(call, answer);
 }
 
-/* `shares`: it must fit into one of so many equal shares of the room. */
-static int value_put(struct change *change, unsigned v, const json_t *value, unsigned shares)
+/* The slot for it, which is `v` if it has one. VALUES_MAX: it does not fit into one of so many equal shares of the room. */
+static unsigned room_find(unsigned v, const json_t *value, unsigned shares)
 {
 	const size_t own = json_dumpb(value, NULL, 0, JSON_COMPACT);
 	size_t bytes = own;
@@ -177,7 +197,16 @@ static int value_put(struct change *change, unsigned v, const json_t *value, uns
 			bytes += json_dumpb(packaged.values[other], NULL, 0, JSON_COMPACT);
 		else if (v == VALUES_MAX)
 			v = other;
-	if (v >= VALUES_MAX / shares || own > VALUE_BYTES_MAX || bytes > VALUES_BYTES_MAX / shares)
+	return v >= VALUES_MAX / shares || own > VALUE_BYTES_MAX ||
+			       bytes > VALUES_BYTES_MAX / shares
+		       ? VALUES_MAX
+		       : v;
+}
+
+static int value_put(struct change *change, unsigned v, const json_t *value, unsigned shares)
+{
+	v = room_find(v, value, shares);
+	if (v == VALUES_MAX)
 		return err_set(&change->err, RC_CONFIG, "shorten it, or remove others",
 			       "value %.64s: the log has no room for it",
 			       member_text(value, "name"));
@@ -279,7 +308,7 @@ int value_work_out(struct change *change)
 	const json_t *given = json_object_get(change->request, "value");
 	const int node = node_of(change->request, &change->err);
 	const char *boot = (unsigned)node == packaged.self ? own_boot() : "";
-	json_t *value;
+	json_t *value = NULL;
 	unsigned v;
 
 	if (node < 0)
@@ -289,10 +318,6 @@ int value_work_out(struct change *change)
 	/* Monitors repeat such a value all the time. */
 	change->is_routine = (unsigned)node == packaged.self &&
 			     !member_is_true(change->request, "forever");
-	/* An older one must not land after it. */
-	if ((unsigned)node == packaged.self && json_object_get(deferred, name) &&
-	    !member_is_true(change->request, "preview"))
-		deferred_set(name, member_is_true(change->request, "forever") ? NULL : given);
 	if (node && member_is_true(change->request, "preview"))
 		failures_foresee(&change->world, (unsigned)node, name,
 				 json_string_value(given) ?: "unknown");
@@ -301,25 +326,44 @@ int value_work_out(struct change *change)
 	if (!is_criterion(&change->world, name))
 		json_object_set_new(change->answer, "unused", json_true());
 	v = value_find((unsigned)node, name);
-	if (json_is_null(given)) {
-		if (v < VALUES_MAX)
-			mirror_value_out(&change->out, v, NULL);
-		return 0;
+	if (json_is_string(given)) {
+		value = json_pack(
+			"{s:i, s:s, s:O, s:s*}", "node", node, "name", name, "value", given, "boot",
+			!node || member_is_true(change->request, "forever") ? NULL : boot);
+		/* What a user makes up must leave room for the scores and attributes of agents. */
+		value_put(change, v, value,
+			  v == VALUES_MAX && is_by_user(change->request) &&
+					  member_is_true(change->answer, "unused")
+				  ? 2
+				  : 1);
+	} else if (v < VALUES_MAX) {
+		mirror_value_out(&change->out, v, NULL);
 	}
-	value = json_pack("{s:i, s:s, s:O, s:s*}", "node", node, "name", name, "value", given,
-			  "boot",
-			  !node || member_is_true(change->request, "forever") ? NULL : boot);
-	/* What a user makes up must leave room for the scores and attributes of agents. */
-	value_put(change, v, value,
-		  v == VALUES_MAX && is_by_user(change->request) &&
-				  member_is_true(change->answer, "unused")
-			  ? 2
-			  : 1);
+	/* An older one must not land after it. If this one is for ever, the deferred one yields to it in the log. */
+	if ((unsigned)node == packaged.self && deferred_get(name) && !change->err.rc &&
+	    !member_is_true(change->request, "preview"))
+		deferred_set(name, given,
+			     json_equal(value, own_value(name)) ? NULL : own_value(name));
 	json_decref(value);
 	return change->err.rc;
 }
 
 /* ---- deferred values ---- */
+
+static json_t *transient_make(const char *name, const json_t *given)
+{
+	return json_pack("{s:i, s:s, s:O, s:s}", "node", (int)packaged.self, "name", name, "value",
+			 given, "boot", own_boot());
+}
+
+static int has_room(const char *name, const json_t *given)
+{
+	json_t *value = transient_make(name, given);
+	const unsigned v = room_find(value_find(packaged.self, name), value, 1);
+
+	json_decref(value);
+	return json_is_null(given) || v < VALUES_MAX;
+}
 
 int value_defer(const json_t *request)
 {
@@ -330,16 +374,18 @@ int value_defer(const json_t *request)
 	if (!member_is(request, "op", "value-set") || !member_is_true(request, "may_defer") ||
 	    member_is_true(request, "forever") || member_is_true(request, "preview") ||
 	    is_by_user(request) || node_of(request, &ignored) != (int)packaged.self ||
-	    request_check(name, given, &ignored) || json_object_size(deferred) >= VALUES_MAX)
+	    request_check(name, given, &ignored) || json_object_size(deferred) >= VALUES_MAX ||
+	    !has_room(name, given))
 		return 0;
-	deferred_set(name, given);
+	deferred_set(name, given, own_value(name));
 	packaged.has_changed = 1;
 	return 1;
 }
 
 /* Returns whether the log still lacks it. */
-static int deferred_write(struct change *change, const char *name, json_t *given)
+static int deferred_write(struct change *change, const char *name)
 {
+	const json_t *given = deferred_get(name);
 	const unsigned v = value_find(packaged.self, name);
 	json_t *value;
 	int is_new;
@@ -349,8 +395,7 @@ static int deferred_write(struct change *change, const char *name, json_t *given
 			mirror_value_out(&change->out, v, NULL);
 		return v < VALUES_MAX;
 	}
-	value = json_pack("{s:i, s:s, s:O, s:s}", "node", (int)packaged.self, "name", name, "value",
-			  given, "boot", own_boot());
+	value = transient_make(name, given);
 	is_new = v == VALUES_MAX || !json_equal(value, packaged.values[v]);
 	if (is_new && value_put(change, v, value, 1)) {
 		daemon_log(DAEMON_WARN, "%s; it is dropped", change->err.text);
@@ -364,22 +409,28 @@ static int deferred_write(struct change *change, const char *name, json_t *given
 int value_deferred_out(struct change *change)
 {
 	const char *name;
-	json_t *given;
+	json_t *entry;
 	void *next;
 
 	/* What another node has set meanwhile was acknowledged by the log. It lacks our boot until this turn is written. */
-	json_object_foreach_safe (deferred, next, name, given) {
-		const unsigned v = value_find(packaged.self, name);
+	json_object_foreach_safe (deferred, next, name, entry) {
+		const json_t *value = own_value(name);
 
-		if (v < VALUES_MAX && !member_text(packaged.values[v], "boot")[0])
-			deferred_set(name, NULL);
+		if (value && !member_text(value, "boot")[0] &&
+		    !json_equal(value, json_array_get(entry, 1))) {
+			daemon_log(
+				DAEMON_INFO,
+				"value %.64s: the log has got another one meanwhile, which stays",
+				name);
+			deferred_set(name, NULL, NULL);
+		}
 	}
 	json_decref(shown);
 	shown = allocated(json_object());
-	json_object_foreach (deferred, name, given) {
-		if (deferred_write(change, name, given))
+	json_object_foreach (deferred, name, entry) {
+		if (deferred_write(change, name))
 			break;
-		json_object_set(shown, name, given);
+		json_object_set(shown, name, entry);
 	}
 	return json_object_size(shown) != 0;
 }
@@ -388,11 +439,11 @@ int value_deferred_out(struct change *change)
 void value_deferred_committed(void)
 {
 	const char *name;
-	json_t *given;
+	json_t *entry;
 
-	json_object_foreach (shown, name, given)
-		if (json_equal(given, json_object_get(deferred, name)))
-			deferred_set(name, NULL);
+	json_object_foreach (shown, name, entry)
+		if (json_equal(entry, json_object_get(deferred, name)))
+			deferred_set(name, NULL, NULL);
 }
 
 /* ---- subnets ---- */

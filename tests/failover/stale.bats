@@ -224,6 +224,7 @@ log_sum() { cat "$NODES/$1"/state/log* | cksum; }
 	run ! on b timeout 2 cmsetresource -r score 1
 }
 
+is_current() { nodes ask "$1" packages | grep -q '"quorate":true'; }
 nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.values; }
 
 @test "a deferred value outlasts an older write that is still on its way" {
@@ -235,8 +236,7 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	score b b '"0","may_defer":true' | grep deferred
 	nodes restart b packaged
 	# Its first turn sees a log that seems to have the value.
-	is_current() { nodes ask b packages | grep -q '"quorate":true'; }
-	eventually is_current
+	eventually is_current b
 	nodes signal CONT c clusterd
 	nothing_is_deferred b
 	# Another write of b is committed after all of those.
@@ -269,4 +269,47 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	nodes cut b c
 	await b '.quorate | not'
 	nodes ask b table-check "$seen" | grep 'may have changed'
+}
+
+@test "a deferred value replaces what its node knew, and one that cannot fit is refused" {
+	cluster 3 --packages --lock none --watchdog 60
+	on a holdfast package add db --node a -- sleep 901
+	score b b '"0","forever":true'
+	nodes signal STOP a clusterd && nodes signal STOP c clusterd
+	await b '.quorate | not'
+	score b b '"1","may_defer":true' | grep deferred
+	nodes signal STOP b packaged
+	score b b "\"$(printf %0700d 2)\",\"may_defer\":true" >long &
+	asking=$!
+	eventually packaged_is_asked b
+	nodes signal CONT b packaged
+	is_current b || true
+	nodes signal CONT a clusterd && nodes signal CONT c clusterd
+	wait "$asking" || true
+	[ ! -s long ]
+	nothing_is_deferred b
+	score_is b '["1"]'
+}
+
+@test "a repeated value is written while an older write of its node may be on its way" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
+	on a holdfast package add db --node a -- sleep 901
+	score b b '"1"'
+	nodes signal STOP a clusterd
+	score b b '"2","may_defer":true' | grep deferred
+	# The answer has shown that the write is on its way. Now b forgets both.
+	nodes kill b packaged
+	rm "$NODES"/b/run/packaged*.values
+	nodes start b packaged
+	eventually is_current b
+	nodes signal STOP b packaged
+	score b b '"1"' &
+	asking=$!
+	eventually packaged_is_asked b
+	nodes signal CONT b packaged
+	is_current b
+	nodes signal CONT a clusterd
+	wait "$asking"
+	on b cmsetresource -r other 1
+	score_is b '["1"]'
 }
