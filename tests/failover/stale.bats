@@ -225,6 +225,17 @@ log_sum() { cat "$NODES/$1"/state/log* | cksum; }
 }
 
 is_current() { nodes ask "$1" packages | grep -q '"quorate":true'; }
+
+# score_begin VALUE: b has read the request when this returns; sets `asking`
+score_begin() {
+	nodes signal STOP b packaged
+	score b b "$1" >answer &
+	asking=$!
+	eventually packaged_is_asked b
+	nodes signal CONT b packaged
+	nodes ask b packages >/dev/null
+}
+
 nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.values; }
 
 @test "a deferred value outlasts an older write that is still on its way" {
@@ -249,11 +260,7 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	on a holdfast package add db --node a -- sleep 901
 	nodes signal STOP a clusterd
 	for value in 1 2; do score b b "\"$value\",\"may_defer\":true" | grep deferred; done
-	nodes signal STOP b packaged
-	score b b '"3"' &
-	asking=$!
-	eventually packaged_is_asked b
-	nodes signal CONT b packaged
+	score_begin '"3"'
 	nodes signal CONT a clusterd
 	wait "$asking"
 	nothing_is_deferred b
@@ -278,15 +285,10 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	nodes signal STOP a clusterd && nodes signal STOP c clusterd
 	await b '.quorate | not'
 	score b b '"1","may_defer":true' | grep deferred
-	nodes signal STOP b packaged
-	score b b "\"$(printf %0700d 2)\",\"may_defer\":true" >long &
-	asking=$!
-	eventually packaged_is_asked b
-	nodes signal CONT b packaged
-	is_current b || true
+	score_begin "\"$(printf %0700d 2)\",\"may_defer\":true"
 	nodes signal CONT a clusterd && nodes signal CONT c clusterd
 	wait "$asking" || true
-	[ ! -s long ]
+	[ ! -s answer ]
 	nothing_is_deferred b
 	score_is b '["1"]'
 }
@@ -296,18 +298,10 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	on a holdfast package add db --node a -- sleep 901
 	score b b '"1"'
 	nodes signal STOP a clusterd
-	score b b '"2","may_defer":true' | grep deferred
-	# The answer has shown that the write is on its way. Now b forgets both.
-	nodes kill b packaged
-	rm "$NODES"/b/run/packaged*.values
-	nodes start b packaged
+	score_begin '"2"'
+	nodes restart b packaged
 	eventually is_current b
-	nodes signal STOP b packaged
-	score b b '"1"' &
-	asking=$!
-	eventually packaged_is_asked b
-	nodes signal CONT b packaged
-	is_current b
+	score_begin '"1"'
 	nodes signal CONT a clusterd
 	wait "$asking"
 	on b cmsetresource -r other 1
