@@ -192,15 +192,15 @@ score_is() { [ "$(nodes ask "$1" values '"name":"score"' | jq -c '[.values[].val
 # The request for packaged has arrived, and waits in its socket.
 packaged_is_asked() { on "$1" ss -Hxa src '*packaged*' | awk '$3 { found = 1 } END { exit !found }'; }
 
-log_sum() { cat "$NODES/$1"/state/log* | cksum; }
+log_sum() { cksum <"$NODES/$1/state/member"; }
 
 @test "a value that a node repeats is written only if another has changed it, also unseen" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
 	on a holdfast package add db --node b -- sleep 901
 	score a a '"1"'
-	before=$(log_sum a)
-	score a a '"1"'
-	[ "$(log_sum a)" = "$before" ]
+	# Late events of the start may change the log too.
+	repeat_is_free() { before=$(log_sum a) && score a a '"1"' && [ "$(log_sum a)" = "$before" ]; }
+	PATIENCE=20 eventually repeat_is_free
 	nodes signal STOP a packaged
 	score b a '"2"'
 	score a a '"1"' &
@@ -301,9 +301,25 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	score_begin '"2"'
 	nodes restart b packaged
 	eventually is_current b
+	before=$(log_sum b)
 	score_begin '"1"'
 	nodes signal CONT a clusterd
 	wait "$asking"
+	[ "$(log_sum b)" != "$before" ]
 	on b cmsetresource -r other 1
 	score_is b '["1"]'
+}
+
+@test "a value that is deferred during the write of the one before is kept" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
+	on a holdfast package add db --node a -- sleep 901
+	score b b '"0"'
+	nodes signal STOP a clusterd
+	for value in 1 0; do score b b "\"$value\",\"may_defer\":true" | grep deferred; done
+	nodes restart b packaged
+	eventually is_current b
+	score b b '"2","may_defer":true' | grep deferred
+	nodes signal CONT a clusterd
+	nothing_is_deferred b
+	score_is b '["2"]'
 }
