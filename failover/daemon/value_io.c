@@ -3,7 +3,8 @@
  * value_io.c - what a node offers to packages: named values, and subnets that work; see packaged.h.
  *
  * A value is a JSON object in the log: `node` (0: the cluster), `name`, `value`, and `boot` unless it lasts for ever. A value
- * that another node has set has an empty `boot` until its own node fills that in.
+ * that another node has set has an empty `boot` until its own node fills that in. Both kinds have `after`, the version of the
+ * table before their write, so that no two writes look the same.
  * What an agent sets in a stop without quorum is deferred: only this node knows it, until the log takes it. It replaces what
  * this node knew then, and yields to what another node has set unseen.
  */
@@ -330,6 +331,8 @@ int value_work_out(struct change *change)
 		value = json_pack(
 			"{s:i, s:s, s:O, s:s*}", "node", node, "name", name, "value", given, "boot",
 			!node || member_is_true(change->request, "forever") ? NULL : boot);
+		if (node && !change->is_routine)
+			json_object_set_new(value, "after", json_integer(packaged.version));
 		/* What a user makes up must leave room for the scores and attributes of agents. */
 		value_put(change, v, value,
 			  v == VALUES_MAX && is_by_user(change->request) &&
@@ -342,8 +345,7 @@ int value_work_out(struct change *change)
 	/* An older one must not land after it. If this one is for ever, the deferred one yields to it in the log. */
 	if ((unsigned)node == packaged.self && deferred_get(name) && !change->err.rc &&
 	    !member_is_true(change->request, "preview"))
-		deferred_set(name, given,
-			     json_equal(value, own_value(name)) ? NULL : own_value(name));
+		deferred_set(name, given, own_value(name));
 	json_decref(value);
 	return change->err.rc;
 }
@@ -382,13 +384,13 @@ int value_defer(const json_t *request)
 	return 1;
 }
 
-/* Returns whether the log still lacks it. */
+/* Returns whether the log still lacks it, or an error if it has no room. */
 static int deferred_write(struct change *change, const char *name)
 {
 	const json_t *given = deferred_get(name);
 	const unsigned v = value_find(packaged.self, name);
 	json_t *value;
-	int is_new;
+	int rc;
 
 	if (json_is_null(given)) {
 		if (v < VALUES_MAX)
@@ -396,18 +398,15 @@ static int deferred_write(struct change *change, const char *name)
 		return v < VALUES_MAX;
 	}
 	value = transient_make(name, given);
-	is_new = v == VALUES_MAX || !json_equal(value, packaged.values[v]);
-	if (is_new && value_put(change, v, value, 1)) {
-		daemon_log(DAEMON_WARN, "%s; it is dropped", change->err.text);
-		is_new = 0;
-	}
+	rc = json_equal(value, own_value(name)) ? 0 : value_put(change, v, value, 1) ?: 1;
 	json_decref(value);
-	return is_new;
+	return rc;
 }
 
 /* Two new ones would get the same slot. */
 int value_deferred_out(struct change *change)
 {
+	static int is_crowded; /* and that was told */
 	const char *name;
 	json_t *entry;
 	void *next;
@@ -428,10 +427,18 @@ int value_deferred_out(struct change *change)
 	json_decref(shown);
 	shown = allocated(json_object());
 	json_object_foreach (deferred, name, entry) {
-		if (deferred_write(change, name))
+		const int rc = deferred_write(change, name);
+
+		if (rc > 0)
 			break;
-		json_object_set(shown, name, entry);
+		if (rc == 0)
+			json_object_set(shown, name, entry);
+		else if (!is_crowded++)
+			daemon_log(DAEMON_WARN,
+				   "%s; only this node knows it until others are removed",
+				   change->err.text);
 	}
+	is_crowded = is_crowded && json_object_size(deferred);
 	return json_object_size(shown) != 0;
 }
 

@@ -323,3 +323,25 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	nothing_is_deferred b
 	score_is b '["2"]'
 }
+
+@test "a deferred value yields to one that was set back meanwhile, and waits for room" {
+	cluster 3 --packages --lock none --watchdog 10
+	on a holdfast package add db --node a -- sleep 901
+	long=$(printf %0500d 0)
+	set_long() { nodes ask "$1" value-set "\"name\":\"$2\",\"value\":\"$long\"${3:-}" | grep -q '"ok":true'; }
+	score b b '"0","forever":true'
+	for i in $(seq 120); do set_long a "fill$i" || break; done
+	nodes ask a value-set '"name":"fill1","value":null'
+	nodes cut a b && nodes cut b c
+	await b '.quorate | not'
+	score b b '"1","may_defer":true' | grep deferred
+	for name in one1 two1; do set_long b "$name" ',"may_defer":true'; done
+	members a c
+	for value in 2 0; do score a b "\"$value\",\"forever\":true"; done
+	nodes heal a b && nodes heal b c
+	logged b 'value two1: the log has no room for it'
+	nodes ask a value-set '"name":"fill2","value":null'
+	nothing_is_deferred b
+	score_is b '["0"]'
+	nodes ask b values '"name":"two1"' | grep -q "$long"
+}
