@@ -392,10 +392,12 @@ static int another_claims(const struct view_core *core, nodes_t clique)
 
 /* One who stays is heard again after a long gap. If the network is back for all, the suspects are heard in a moment.
  * Gaps that follow each other put a claim off only once. And a half needs its claim to keep its lease. */
-static mono_t listened_until(struct view_core *core, unsigned turn)
+static mono_t listened_until(struct view_core *core, mono_t now, unsigned turn)
 {
 	const uint32_t listen_ms = timing_listen_ms(core->config.member_ms);
 	const int64_t beat_ms = timing_beat_ms(core->config.member_ms);
+	const mono_t lease_end = core->is_quorate ? core->lease_until
+						  : core->config.inherited_until;
 	mono_t until = core->due_since;
 
 	if (!(own(core)->suspects & core->view.members))
@@ -404,9 +406,9 @@ static mono_t listened_until(struct view_core *core, unsigned turn)
 		mono_t end = mono_add_ms(mono_min(core->gap_ended_at[n], core->due_since),
 					 listen_ms);
 
-		if (core->is_quorate)
-			end = mono_min(end, mono_add_ms(core->lease_until,
-							-(turn * beat_ms + beat_ms / 2)));
+		if (mono_before(now, lease_end))
+			end = mono_min(end,
+				       mono_add_ms(lease_end, -(turn * beat_ms + beat_ms / 2)));
 		if (mono_before(until, end))
 			until = end;
 	}
@@ -437,7 +439,7 @@ static void change_step(struct view_core *core, const struct view_facts *facts,
 		core->clique = plan.clique;
 		core->due_since = core->ask_at = facts->now;
 	}
-	since = listened_until(core, plan.turn);
+	since = listened_until(core, facts->now, plan.turn);
 	if (plan.is_disputed)
 		since = mono_add_ms(since,
 				    timing_dispute_ms(core->config.member_ms, plan.is_worse));

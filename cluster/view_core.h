@@ -61,7 +61,8 @@ struct view_config {
 	uint32_t incarnation; /* random for each start, not 0 */
 	uint32_t
 		follows; /* an heir has the next number instead, and follows one more than the former */
-	uint64_t member_since; /* of an heir: a view that is known to name one of those; 0: none */
+	uint64_t member_since;	/* of an heir: a view that is known to name one of those; 0: none */
+	mono_t inherited_until; /* of an heir: the end of the lease on which its services run */
 	struct view_bounds named_bounds; /* of the last one that has learned such a view */
 	uint32_t member_ms;		 /* MEMBER_TIMEOUT */
 	uint32_t auto_start_ms;		 /* AUTO_START_TIMEOUT; 0: for ever */

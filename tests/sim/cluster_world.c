@@ -166,6 +166,7 @@ static void membership_obey(struct node *node, const struct view_action *action)
 	int64_t now = world->sim.now_ns;
 
 	if (action->kind == VIEW_LEASE) {
+		node->daemon->lease_until = action->until;
 		lease_take(node, action->stop_by, action->addresses_until);
 	} else if (action->kind == VIEW_NO_QUORUM) {
 		node->is_quorate = 0;
@@ -242,6 +243,7 @@ static void heir_make(struct node *node, struct dispatch_config *config)
 	config->view.incarnation = ++heir->number;
 	config->view.follows = ++heir->follows;
 	config->view.member_since = heir->member_since;
+	config->view.inherited_until = heir->lease_until;
 	config->view.named_bounds = heir->named_bounds;
 	config->trusted = dispatch_trusted(&node->dispatch);
 	log_core_note(&node->dispatch.log, &config->committed);

@@ -53,6 +53,7 @@ struct incarnation {
 	uint32_t number, follows; /* an heir has all that the former one had */
 	uint64_t member_since;	  /* as it was told */
 	struct view_bounds named_bounds;
+	mono_t lease_until; /* on its own clock */
 	int64_t runs_until, writes_until, addresses_until;
 	int64_t reset_at; /* by the watchdog */
 	int is_ejected, is_followed;
