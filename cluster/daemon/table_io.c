@@ -150,13 +150,22 @@ static void get_run(struct clusterd *daemon, struct rpc_call *call)
 	reader_answer(daemon);
 }
 
-/* S1: nothing is committed before each replica has it. So a replica without a later entry shows that the reader has missed nothing. */
+static int replicas_are_steady(const struct clusterd *daemon)
+{
+	FOR_EACH_NODE (n, daemon->view->replicas & ~node_bit(daemon->self))
+		if (daemon->node.channels[n].best != CHANNEL_UP)
+			return 0;
+	return 1;
+}
+
+/* S1: in one view nothing is committed before each replica has it. So a replica without a later entry shows that the reader has
+ * missed nothing. But a lease outlasts its view: a node that misses heartbeats may have been dropped. */
 static void check_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	const uint64_t version = clusterd_table_version(daemon);
 	struct err err;
 
-	if (nodes_have(daemon->view->replicas, daemon->self) &&
+	if (nodes_have(daemon->view->replicas, daemon->self) && replicas_are_steady(daemon) &&
 	    (uint64_t)member_number(call->request, "epoch") == daemon->view->epoch &&
 	    (uint64_t)member_number(call->request, "version") == version &&
 	    table_has_quorum(daemon, version)) {

@@ -267,14 +267,14 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	score_is b '["3"]'
 }
 
-@test "S1: a node without quorum vouches for no version of its table" {
-	cluster 3 --lock none --watchdog 60
+@test "S1: a node that was dropped vouches for no version of its table, though its lease goes on" {
+	cluster 3 --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
 	members a b c
 	seen=$(nodes ask b table-get | jq -c '.facts | {epoch, version}' | tr -d '{}')
-	nodes ask b table-check "$seen" | grep '"ok":true'
-	nodes cut a b
-	nodes cut b c
-	await b '.quorate | not'
+	vouches() { nodes ask b table-check "$seen" | grep '"ok":true'; }
+	eventually vouches
+	nodes cut a b && nodes cut b c
+	members a c
 	nodes ask b table-check "$seen" | grep 'may have changed'
 }
 
