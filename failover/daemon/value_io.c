@@ -29,8 +29,8 @@ static struct {
 	mono_t joined_at; /* when that has last changed */
 } subnets;
 
-static json_t *
-	deferred; /* by name: [a value of this node or null for none, what it replaces in the log] */
+/* By name: [a value of this node or null for none, what it replaces in the log]. */
+static json_t *deferred;
 static json_t *shown;		     /* those that the mirror showed in the last turn */
 static char deferred_path[PATH_MAX]; /* for the next packaged of this boot */
 
@@ -52,7 +52,7 @@ void values_begin(void)
 	deferred = json_object();
 }
 
-/* NULL: there is none. An older packaged kept the bare value. */
+/* NULL: there is none. The file of an older packaged has bare values. */
 static json_t *deferred_get(const char *name)
 {
 	json_t *entry = json_object_get(deferred, name);
@@ -198,10 +198,9 @@ static unsigned room_find(unsigned v, const json_t *value, unsigned shares)
 			bytes += json_dumpb(packaged.values[other], NULL, 0, JSON_COMPACT);
 		else if (v == VALUES_MAX)
 			v = other;
-	return v >= VALUES_MAX / shares || own > VALUE_BYTES_MAX ||
-			       bytes > VALUES_BYTES_MAX / shares
-		       ? VALUES_MAX
-		       : v;
+	if (v >= VALUES_MAX / shares || own > VALUE_BYTES_MAX || bytes > VALUES_BYTES_MAX / shares)
+		return VALUES_MAX;
+	return v;
 }
 
 static int value_put(struct change *change, unsigned v, const json_t *value, unsigned shares)
