@@ -150,12 +150,15 @@ static void get_run(struct clusterd *daemon, struct rpc_call *call)
 	reader_answer(daemon);
 }
 
-static int replicas_are_steady(const struct clusterd *daemon)
+/* Then no view is decided without one of those. A dead node must not count: a full disk may keep it in the view for long. */
+static int majority_is_steady(const struct clusterd *daemon)
 {
-	FOR_EACH_NODE (n, daemon->view->replicas & ~node_bit(daemon->self))
-		if (daemon->node.channels[n].best != CHANNEL_UP)
-			return 0;
-	return 1;
+	nodes_t steady = node_bit(daemon->self);
+
+	FOR_EACH_NODE (n, daemon->view->replicas)
+		if (daemon->node.channels[n].best == CHANNEL_UP)
+			steady |= node_bit(n);
+	return view_is_quorum(daemon->view, steady, 0);
 }
 
 /* S1: in one view nothing is committed before each replica has it. So a replica without a later entry shows that the reader has
@@ -165,7 +168,7 @@ static void check_run(struct clusterd *daemon, struct rpc_call *call)
 	const uint64_t version = clusterd_table_version(daemon);
 	struct err err;
 
-	if (nodes_have(daemon->view->replicas, daemon->self) && replicas_are_steady(daemon) &&
+	if (nodes_have(daemon->view->replicas, daemon->self) && majority_is_steady(daemon) &&
 	    (uint64_t)member_number(call->request, "epoch") == daemon->view->epoch &&
 	    (uint64_t)member_number(call->request, "version") == version &&
 	    table_has_quorum(daemon, version)) {

@@ -345,3 +345,15 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	score_is b '["0"]'
 	nodes ask b values '"name":"two1"' | grep -q "$long"
 }
+
+@test "a value can be repeated while a full disk keeps a dead node in the view" {
+	cluster 3 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
+	on a holdfast package add db --node a -- sleep 901
+	members a b c
+	on b cmsetresource -r score 1
+	on a prlimit --pid "$(<"$NODES/a/run/clusterd.started")" --fsize=0:unlimited
+	nodes power off c
+	await b 'all(.nodes[2].channels[]; .state == "down")'
+	eventually on b timeout 5 cmsetresource -r score 1
+	nodes is b '.members == ["a", "b", "c"]'
+}
