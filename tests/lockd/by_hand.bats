@@ -75,3 +75,10 @@ target_forgets() {
 	[[ $output == *"was ejected from its data disks; reboot"* ]]
 	eventually guard_is a ejected
 }
+
+@test "S5: a release by hand leaves a disk alone that another node holds" {
+	nodes a b
+	holds b
+	by_hand release db 1
+	keys_are 1 "$(cat b.key)"
+}
