@@ -273,7 +273,8 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	seen=$(nodes ask b table-get | jq -c '.facts | {epoch, version}' | tr -d '{}')
 	vouches() { nodes ask b table-check "$seen" | grep '"ok":true'; }
 	eventually vouches
-	nodes cut a b && nodes cut b c
+	nodes cut a b
+	nodes cut b c
 	members a c
 	nodes ask b table-check "$seen" | grep 'may have changed'
 }
@@ -282,11 +283,13 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	cluster 3 --packages --lock none --watchdog 60
 	on a holdfast package add db --node a -- sleep 901
 	score b b '"0","forever":true'
-	nodes signal STOP a clusterd && nodes signal STOP c clusterd
+	nodes signal STOP a clusterd
+	nodes signal STOP c clusterd
 	await b '.quorate | not'
 	score b b '"1","may_defer":true' | grep deferred
 	score_begin "\"$(printf %0700d 2)\",\"may_defer\":true"
-	nodes signal CONT a clusterd && nodes signal CONT c clusterd
+	nodes signal CONT a clusterd
+	nodes signal CONT c clusterd
 	wait "$asking" || true
 	[ ! -s answer ]
 	nothing_is_deferred b
@@ -332,13 +335,15 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 	score b b '"0","forever":true'
 	for i in $(seq 120); do set_long a "fill$i" || break; done
 	nodes ask a value-set '"name":"fill1","value":null'
-	nodes cut a b && nodes cut b c
+	nodes cut a b
+	nodes cut b c
 	await b '.quorate | not'
 	score b b '"1","may_defer":true' | grep deferred
 	for name in one1 two1; do set_long b "$name" ',"may_defer":true'; done
 	members a c
 	for value in 2 0; do score a b "\"$value\",\"forever\":true"; done
-	nodes heal a b && nodes heal b c
+	nodes heal a b
+	nodes heal b c
 	logged b 'value two1: the log has no room for it'
 	nodes ask a value-set '"name":"fill2","value":null'
 	nothing_is_deferred b
