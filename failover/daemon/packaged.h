@@ -391,7 +391,7 @@ void values_begin(void);
 void values_run(struct rpc_call *call);
 int value_work_out(struct change *change);
 
-/* Keep what a value-set asks for until the log can take it. Returns 0 if the request does not allow that. */
+/* Keep what a value-set asks for until the log can take it. Returns 0 if the request does not allow that, or it has no room. */
 int value_defer(const json_t *request);
 
 /* The entry for the next of those values. Returns 1 if the turn must be written also without one. */
