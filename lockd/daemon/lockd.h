@@ -177,6 +177,7 @@ struct lockd {
 	int is_stopping;	   /* an orderly stop is under way */
 	int has_left;		   /* the goodbye is on the disks */
 	int is_evicted;		   /* the slot is another machine's */
+	mono_t slot_taken_until;   /* so long refusals tell that another machine writes in it */
 	int is_superseded;	   /* and nothing of this one may reach a shared disk any more */
 	int is_ended, exit_status; /* main leaves its loop */
 	int is_restarting;	   /* and executes lockd anew */

@@ -188,8 +188,15 @@ static void supersede(struct lockd *lockd)
 static void slot_taken(struct lockd *lockd)
 {
 	slot_lost(lockd);
+	lockd->slot_taken_until = mono_add_ms(clock_now(), lockd->options.member_timeout_ms);
 	if (!lockd->options.cluster)
 		supersede(lockd);
+}
+
+void lockd_slot_yield(struct lockd *lockd)
+{
+	lockd->heartbeat_shell->again_at = mono_add_ms(clock_now(), lockd->options.lease_ms);
+	lockd_heartbeat_event(lockd, &(struct hb_event){ .kind = HB_EVENT_LEAVE });
 }
 
 static void die(struct lockd *lockd);
@@ -223,6 +230,7 @@ static void activated(struct lockd *lockd, uint32_t incarnation)
 	char status[160];
 
 	lockd->is_active = 1;
+	lockd->has_left = 0;
 	lockd_event(
 		lockd, LOCKD_TOPIC_LEASE,
 		json_pack("{s:s, s:I}", "state", "active", "incarnation", (json_int_t)incarnation));

@@ -31,6 +31,9 @@ void lockd_lease_look(struct lockd *lockd);
 /* Something that must end does not: reset this machine (S4). Without a watchdog nothing follows. */
 void lockd_give_up(struct lockd *lockd, const char *why);
 
+/* Say goodbye, and leave the slot to another machine for as long as a lease. Only while lockd is active, and nothing rests. */
+void lockd_slot_yield(struct lockd *lockd);
+
 /* Stop in order: whatever is held is given back first. */
 void lockd_stop(struct lockd *lockd, const char *why);
 

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "host/clock.h"
 #include "host/rpc/rpc_request.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/locks/lock_core.h"
@@ -45,7 +46,10 @@ static void call_run(struct rpc_call *call)
 		const char *stage = lockd_stage_word(lockd);
 
 		err_set(&err, RC_STATE, "see holdfast lock status",
-			"node %u: is not active on its disks (%s)", lockd->options.node, stage);
+			"node %u: is not active on its disks (%s)", lockd->options.node,
+			mono_before(clock_now(), lockd->slot_taken_until)
+				? "another machine writes in its slot"
+				: stage);
 		rpc_call_fail_with(call, &err, json_pack("{s:s}", "stage", stage));
 	} else {
 		op->run(call);

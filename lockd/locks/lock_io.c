@@ -631,6 +631,7 @@ static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
 	lock_old_look(locks, now);
 	lock_guards_report(locks);
 	lock_detached_look(locks);
+	lock_view_slot_look(locks, now);
 	if (!locks->is_core_there)
 		return;
 	tick(locks);

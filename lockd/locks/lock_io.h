@@ -86,6 +86,7 @@ struct lock_cluster {
 	int has_called;		     /* it knows that this has changed */
 	json_int_t watch;	     /* its last, */
 	mono_t watch_at;	     /* and since when */
+	mono_t second_since; /* since then this node is a member, and this machine is not; 0: not so */
 };
 
 struct lockd_locks {
@@ -198,6 +199,9 @@ json_t *lock_guards_json(struct lockd_locks *locks);
 void lock_view_run(struct rpc_call *call);
 /* Let the next heartbeat name the view, if this node has a lease in it. */
 void lock_view_publish(struct lockd_locks *locks);
+
+/* S12: a second machine with this node's name must not keep the slot from the one that is the member. */
+void lock_view_slot_look(struct lockd_locks *locks, mono_t now);
 /* Have clusterd ask again if the answer would differ. */
 void lock_view_report(struct lockd_locks *locks);
 /* Does a clusterd that still asks count lockd as a dependant? */

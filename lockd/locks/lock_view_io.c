@@ -142,6 +142,43 @@ void lock_view_publish(struct lockd_locks *locks)
 		lockd_heartbeat_event(locks->lockd, &event);
 }
 
+/* Does a living peer have a lease in a view with this node? */
+static int is_node_a_member(const struct lockd *lockd, mono_t now)
+{
+	const struct hb_core *core = hb_io_core(lockd->heartbeat);
+
+	for (uint16_t node = 1; node <= core->config.nodes_max; node++) {
+		const struct hb_peer *peer = hb_core_peer(core, node);
+
+		if (node != lockd->options.node && peer->was_alive &&
+		    mono_diff_ms(peer->changed_at, now) < lockd->options.io_timeout_ms &&
+		    peer->last.members >> (lockd->options.node - 1) & 1)
+			return 1;
+	}
+	return 0;
+}
+
+/* The peers drop a former boot of this machine within MEMBER_TIMEOUT and a claim. Ours is 2.5 times theirs. */
+void lock_view_slot_look(struct lockd_locks *locks, mono_t now)
+{
+	struct lockd *lockd = locks->lockd;
+	mono_t *since = &locks->cluster.second_since;
+
+	if (!lockd->options.cluster || !lockd->is_active || lockd->resting ||
+	    locks->core.view.since || !is_node_a_member(lockd, now)) {
+		since->ns = 0;
+	} else if (!since->ns) {
+		*since = now;
+	} else if (mono_diff_ms(*since, now) >= lockd->options.member_timeout_ms) {
+		since->ns = 0;
+		lockd_say(lockd, DAEMON_FAULT,
+			  "another machine seems to be the member %s, so this one gives up the "
+			  "slot; switch one of them off",
+			  lockd->config.name);
+		lockd_slot_yield(lockd);
+	}
+}
+
 int lock_view_is_attached(const struct lockd_locks *locks)
 {
 	const struct lock_cluster *cluster = &locks->cluster;

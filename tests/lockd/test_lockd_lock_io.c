@@ -102,6 +102,12 @@ int lockd_cluster_guards_check(const char *lock, struct err *err)
 	return 0;
 }
 
+void lockd_slot_yield(struct lockd *daemon)
+{
+	(void)daemon;
+	fail();
+}
+
 int lockd_cluster_file_is_new(void)
 {
 	return is_file_new;
