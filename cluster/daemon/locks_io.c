@@ -432,6 +432,9 @@ static void tick(struct clusterd *daemon, mono_t now)
 	if (!daemon->conf->disks_count && !lease_is_attached(daemon, DEPENDANT))
 		return;
 	unreached_look(daemon, now);
+	if (json_object_get(unreached.since, "*"))
+		same_disks_written(0);
+	same_disks_look(daemon);
 	if (!locks.link.client)
 		rpc_link_ask(&locks.link, "subscribe", json_pack("{s:[s]}", "events", "view"), NULL,
 			     NULL, &err);

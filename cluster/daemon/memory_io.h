@@ -68,6 +68,8 @@ struct memory {
 	struct memory_shown {
 		uint64_t epoch, log_epoch, version;
 	} shown;
+	mono_t addresses_kept_until; /* as in struct view_facts */
+	nodes_t unseen_writers;	     /* see same_disks_io.h */
 };
 
 /* A kill must not pair an epoch with the length of another. */

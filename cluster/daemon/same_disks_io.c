@@ -4,6 +4,8 @@
  */
 #include "cluster/daemon/same_disks_io.h"
 
+#include <sys/param.h>
+
 #include "base/timing_cluster.h"
 #include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
@@ -12,6 +14,10 @@ static struct {
 	uint64_t token; /* random, for the questions of this stay; 0: lockd has not answered yet */
 	int are_written;
 	mono_t asked_at[VIEW_SLOTS];
+	uint64_t look_token; /* for the questions to members that are not seen */
+	struct unseen {
+		mono_t first, last; /* its answers in a row; 0: none */
+	} unseen[VIEW_SLOTS];
 } disks;
 
 void same_disks_stay(struct clusterd *daemon, int64_t watch, int64_t id)
@@ -55,5 +61,41 @@ void same_disks_heard(struct clusterd *daemon, unsigned from, uint64_t token, ui
 	} else if (id && token && token == disks.token && id == (uint64_t)memory->confirmed_id) {
 		memory->confirmed |= node_bit(from);
 		daemon->has_changed = 1;
+	} else if (id && token && token == disks.look_token &&
+		   id == (uint64_t)memory->confirmed_id) {
+		disks.unseen[from].last = clock_now();
+		disks.unseen[from].first.ns = disks.unseen[from].first.ns
+						      ?: disks.unseen[from].last.ns;
 	}
+}
+
+void same_disks_look(struct clusterd *daemon)
+{
+	/* A lockd that has lost its disks says so when its lease on them ends, after five timeouts. */
+	enum { TIMEOUTS = 8, TIMEOUT_LEAST_MS = 2000 };
+	const int64_t timeout_ms = MAX(daemon->conf->member_ms, TIMEOUT_LEAST_MS);
+	const nodes_t unseen = daemon->view->members & ~daemon->node.on_disk &
+			       ~node_bit(daemon->self);
+	const nodes_t before = daemon->memory->unseen_writers;
+	nodes_t writers = before & ~daemon->node.on_disk;
+
+	/* Without a lease the view may be an old one, or not be read yet. */
+	if (daemon->node.views.is_quorate)
+		writers &= daemon->view->members;
+	while (!disks.look_token)
+		machine_random(&disks.look_token, sizeof disks.look_token);
+	FOR_EACH_NODE (n, daemon->conf->node_set) {
+		struct unseen *it = &disks.unseen[n];
+		const int asks = disks.are_written && daemon->lease.since &&
+				 nodes_have(unseen & ~writers, n);
+
+		if (!asks || mono_diff_ms(it->last, clock_now()) > timeout_ms)
+			*it = (struct unseen){ 0 };
+		if (mono_diff_ms(it->first, it->last) >= TIMEOUTS * timeout_ms)
+			writers |= node_bit(n);
+		else if (asks)
+			packet_disks_send(daemon, n, disks.look_token, 0);
+	}
+	daemon->memory->unseen_writers = writers;
+	daemon->has_changed |= writers != before;
 }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "cluster/daemon/clusterd.h"
+#include "cluster/daemon/memory_io.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
 
@@ -115,6 +116,22 @@ static void request_refused(uv_timer_t *timer)
 	request_done(timer->data, NULL, &err);
 }
 
+/* S2: one that is new to the view may be the remedy. */
+static int twin_check(const struct clusterd *daemon, uint64_t identity, struct err *err)
+{
+	const struct view_settings *settings = &daemon->view->settings;
+	const nodes_t writers = daemon->memory->unseen_writers;
+	struct clusterd_list list;
+
+	for (unsigned a = 0; writers && a < view_arbiters(settings); a++)
+		if (settings->arbiters[a] == identity)
+			return err_set(err, RC_STATE,
+				       "let its name lead to one disk from all nodes",
+				       "%.100s writes to a twin of it, with the same identifier",
+				       clusterd_list(daemon, writers, &list));
+	return 0;
+}
+
 static int request_begin(struct clusterd *daemon, struct clusterd_arbiter *arbiter,
 			 uint64_t identity, const struct paxos_block *block)
 {
@@ -130,6 +147,10 @@ static int request_begin(struct clusterd *daemon, struct clusterd_arbiter *arbit
 	*request = (struct request){ .arbiter = arbiter, .identity = identity };
 	uv_timer_init(&daemon->loop, &request->refused);
 	request->refused.data = request;
+	if (twin_check(daemon, identity, &arbiter->why)) {
+		uv_timer_start(&request->refused, request_refused, 0, 0);
+		return 1;
+	}
 	fields = json_pack("{s:o}", "store", json_sprintf("%016" PRIx64, identity));
 	if (block) {
 		store_text_out(text, block);

@@ -38,6 +38,12 @@ void node_arbiter_done(struct clusterd *daemon, uint64_t identity, int rc,
 	fail();
 }
 
+const char *clusterd_list(const struct clusterd *daemon, nodes_t nodes, struct clusterd_list *list)
+{
+	(void)daemon, (void)nodes, (void)list;
+	return "b";
+}
+
 /* NULL: it has not opened the disk. */
 static void lockd_tells(const char *identity)
 {
