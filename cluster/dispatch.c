@@ -163,6 +163,7 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.is_halting = node->is_halting,
 		.keeps_old_config = node->keeps_old_config,
 		.runs_by_hand = node->runs_by_hand,
+		.addresses_kept_until = node->addresses_kept_until,
 		.removed = node->removed,
 		.lagging = node->log.lagging,
 		.ended = node->takeover.ended,

@@ -113,7 +113,8 @@ struct dispatch {
 	/* Likewise. With another configuration than that of its log a node neither fences nor proves (S5):
 	 * it may not know all disks and devices. If that lasts, it lets another replica coordinate. */
 	int has_old_config, keeps_old_config;
-	nodes_t removed; /* likewise; see view_facts */
+	nodes_t removed;	     /* likewise; see view_facts */
+	mono_t addresses_kept_until; /* likewise */
 	/* Messages. */
 	uint64_t serial;
 	uint32_t beat;

@@ -145,7 +145,7 @@ static struct terms terms_of(const struct view_core *core)
 {
 	const struct view_config *config = &core->config;
 	const struct report *report = &core->reports[config->self];
-	const struct view_bounds *bounds = &report->bounds, *named = &config->named_bounds;
+	const struct view_bounds *bounds = &core->bounds, *named = &config->named_bounds;
 	const int64_t lease_ms = timing_lease_ms(config->member_ms);
 	struct terms terms = { lease_ms, lease_ms + grace_ms(config),
 			       timing_address_ms(config->member_ms) };
@@ -238,10 +238,24 @@ static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
 	action->since = mono_add_ms(core->lease_until, -terms.lease_ms);
 	action->until = core->lease_until;
 	action->stop_by = action->addresses_until = MONO_NEVER;
-	if (config->policy == VIEW_FREEZE)
-		return;
-	action->stop_by = mono_add_ms(action->since, terms.stop_ms);
-	action->addresses_until = mono_add_ms(action->since, terms.address_ms);
+	if (config->policy != VIEW_FREEZE) {
+		action->stop_by = mono_add_ms(action->since, terms.stop_ms);
+		action->addresses_until = mono_add_ms(action->since, terms.address_ms);
+	}
+	core->addresses_until = action->addresses_until;
+}
+
+/* Step 5 of "A daemon that restarts". */
+static struct view_bounds bounds_to_report(const struct view_core *core,
+					   const struct view_facts *facts)
+{
+	struct view_bounds bounds = core->bounds;
+
+	if (mono_before(facts->now, facts->addresses_kept_until) &&
+	    mono_before(core->addresses_until, facts->addresses_kept_until) &&
+	    bounds.address_ms < core->view.bounds.address_ms)
+		bounds.address_ms = core->view.bounds.address_ms;
+	return bounds;
 }
 
 /* ---- what the reports say ---- */
@@ -477,13 +491,14 @@ void view_core_init(struct view_core *core, mono_t now, const struct view_config
 	       config->member_ms <= TIMING_MEMBER_MAX_MS);
 	assert(config->stop_ms <= RECORD_TIMEOUT_MAX_MS);
 	*core = (struct view_core){ .config = *config,
+				    .bounds = bounds_of(config),
 				    .patient_until = mono_add_ms(now, config->member_ms),
 				    .lease_until = now,
 				    .unnamed_left_at = MONO_NEVER,
 				    .deadline = now };
 	*own(core) = (struct report){ .incarnation = config->incarnation,
 				      .follows = config->follows,
-				      .bounds = bounds_of(config) };
+				      .bounds = core->bounds };
 	core->named_by = mono_add_ms(now, view_core_beat_ms(core));
 }
 
@@ -569,6 +584,7 @@ void view_core_step(struct view_core *core, const struct view_facts *facts, stru
 		core->is_recorded = is_recorded(core);
 	if (report->state == NODE_MEMBER || heir_may_renew(core, facts->now))
 		lease_step(core, facts->now, out);
+	report->bounds = bounds_to_report(core, facts);
 	end_step(core, facts, out);
 	if (nodes_have(core->view.replicas, core->config.self) && !core->has_decreed)
 		change_step(core, facts, out);

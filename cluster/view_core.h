@@ -42,6 +42,7 @@
  *  2. A view that drops the node names it as lost, whichever of the two it named before.
  *  3. An heir that learns of such a view is evicted. So the services never come back in under a new name.
  *  4. Views keep the former bounds until the heir reports a lease. It reports none that its watchdog has refused.
+ *  5. A lease does not shorten the lifetimes that the kernel has. Until that is done, the heir reports the view's bound for them.
  */
 #ifndef HOLDFAST_VIEW_CORE_H
 #define HOLDFAST_VIEW_CORE_H
@@ -117,9 +118,10 @@ struct view_facts {
 	nodes_t ended;	   /* lost nodes of which all is proven */
 	nodes_t has_power; /* nodes with a fence device */
 	int64_t drain_ms;  /* so long a write may land after its machine has ended, on our clock */
-	int is_saving;	   /* the member's file is about to change */
-	unsigned arbiters_working; /* of the view */
-	unsigned wanted_working;   /* of view_core_wanted() */
+	mono_t addresses_kept_until; /* the kernel may keep a floating address so long */
+	int is_saving;		     /* the member's file is about to change */
+	unsigned arbiters_working;   /* of the view */
+	unsigned wanted_working;     /* of view_core_wanted() */
 	uint64_t arbiters_epoch; /* the highest that one has shown, of whichever history; 0: none */
 	struct store_report store;
 	struct log_report log;
@@ -154,6 +156,7 @@ struct view_out {
 
 struct view_core {
 	struct view_config config;
+	struct view_bounds bounds; /* that follow from it */
 	struct view view;
 	struct report reports[VIEW_SLOTS]; /* the newest of each node, and ours */
 	mono_t reported_at[VIEW_SLOTS];	   /* when each came */
@@ -166,7 +169,7 @@ struct view_core {
 	mono_t deadline;
 	int is_quorate;
 	int is_refused; /* the last VIEW_LEASE */
-	mono_t lease_until;
+	mono_t lease_until, addresses_until;
 	mono_t unnamed_left_at; /* when it began to leave, while no view names it; else MONO_NEVER */
 	int is_unheeded; /* and it hears no cluster that runs or forms: VIEW_LEFT is not worth a wait */
 	int is_recorded;      /* replicas with most votes have saved the view (rule 9) */

@@ -237,6 +237,8 @@ static void round_begin(uv_timer_t *timer)
 		FOR_EACH_HELD (it)
 			address_core_announce(&it->core);
 	round->until = daemon->lease.since ? daemon->memory->addresses_until : (mono_t){ 0 };
+	if (round->count && mono_before(daemon->memory->addresses_kept_until, round->until))
+		daemon->memory->addresses_kept_until = round->until;
 	round->drops_all = is_last_to_stop(daemon);
 	part.is_due = part.announces = 0;
 	errand_add(&part.errands, &part.errand);
@@ -255,6 +257,15 @@ static void round_work(struct errand *errand)
 	round_run(&part.round);
 }
 
+/* S5: the kernel may have had longer lifetimes, from another configuration. One that it has refused to change stays. */
+static void lifetimes_note(struct memory *memory)
+{
+	FOR_EACH_HELD (it)
+		if (it->core.is_doubted)
+			return;
+	memory->addresses_kept_until = part.round.count ? part.round.until : (mono_t){ 0 };
+}
+
 static void round_done(struct errand *errand)
 {
 	struct round *round = &part.round;
@@ -266,6 +277,7 @@ static void round_done(struct errand *errand)
 		floating_forget(round->home, &round->held[i].address.ip);
 		held_forget(&round->held[i]);
 	}
+	lifetimes_note(part.daemon->memory);
 	if (!round->count)
 		lease_detach(part.daemon, DEPENDANT);
 	node_has_addresses(part.daemon, round->count > 0);

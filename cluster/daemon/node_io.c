@@ -126,7 +126,7 @@ static void op_tell(void *context, const struct dispatch_news *news)
 	if (news->kind == DISPATCH_VIEW) {
 		node.view_at = clock_now();
 		if (news->view->incarnations[daemon->self] == memory->incarnation) {
-			memory->named_bounds = daemon->node.views.reports[daemon->self].bounds;
+			memory->named_bounds = daemon->node.views.bounds;
 			memory->member_since = memory->member_since ?: news->view->epoch;
 			memory->has_halted_clean = 0;
 		}
@@ -511,6 +511,7 @@ void node_settle(struct clusterd *daemon)
 	if (memory->member_since && !node.is_leaving)
 		node.holders = 0;
 	daemon->node.is_halting = memory->lease.end == LEASE_HALT;
+	daemon->node.addresses_kept_until = memory->addresses_kept_until;
 	verdict = lease_look(daemon);
 	if (verdict.is_over)
 		incarnation_end(daemon, clock_now(), verdict.stop);

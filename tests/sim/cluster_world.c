@@ -214,8 +214,7 @@ static void tell(void *context, const struct dispatch_news *news)
 	if (news->kind == DISPATCH_VIEW) {
 		node->view = *news->view;
 		if (news->view->incarnations[node->number] == node->daemon->number) {
-			node->daemon->named_bounds =
-				node->dispatch.views.reports[node->number].bounds;
+			node->daemon->named_bounds = node->dispatch.views.bounds;
 			node->daemon->member_since = node->daemon->member_since
 							     ?: news->view->epoch;
 		}
