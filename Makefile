@@ -380,15 +380,16 @@ $(foreach t,$(HELPER_SOURCES),$(eval $(call test_program,$t,$(call linked_by,$t)
 # The adapter by which suites fake watchdog devices under $(B)/tests/watchdogd; never sanitized,
 # because it comes before the sanitizers' own libraries.
 WATCHDOG_FAKE := $(B)/tests/fake_watchdog.so
-TEST_PROGRAMS += $(B)/tests/watchdogd $(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so $(B)/tests/held_write.so
+TEST_PROGRAMS += $(B)/tests/watchdogd $(WATCHDOG_FAKE) $(addprefix $(B)/tests/,faulty_sync.so held_write.so held_address.so)
 
 $(WATCHDOG_FAKE): tests/watchdog/preload/fake_watchdog.c $(B)/.flags
 $(B)/tests/faulty_sync.so: tests/cluster/preload/faulty_sync.c $(B)/.flags
 $(B)/tests/adapter_sg.so: tests/cluster/preload/adapter_sg.c tests/cluster/preload/adapter.h $(B)/.flags
 $(B)/tests/adapter: | $(B)/tests/adapter_sg.so
 $(B)/tests/held_write.so: tests/host/preload/held_write.c $(B)/.flags
+$(B)/tests/held_address.so: tests/cluster/preload/held_address.c $(B)/.flags
 $(B)/tests/test_disk_iscsi: | $(B)/tests/held_write.so
-$(WATCHDOG_FAKE) $(addprefix $(B)/tests/,faulty_sync.so adapter_sg.so held_write.so):
+$(WATCHDOG_FAKE) $(addprefix $(B)/tests/,faulty_sync.so adapter_sg.so held_write.so held_address.so):
 	@mkdir -p $(@D)
 	@$(STEP) "  LD    $@"
 	$(Q)$(CC) -std=gnu11 -O1 -g $(WARNINGS) -I. -D_GNU_SOURCE -fPIC -shared -o $@ $<

@@ -72,26 +72,6 @@ static const char *unproven_find(const json_t *status)
 	return NULL;
 }
 
-/* RC_BUSY: it has the address. A clusterd of an earlier version cannot tell, and only the LAN is asked. */
-static int member_check(const char *member, const char *ip, struct err *err)
-{
-	json_t *answer = NULL;
-	int rc = rpc_client_ask(&clusterd_daemon, "has-address",
-				json_pack("{s:s, s:s}", "on", member, "ip", ip), CLUSTERD_MS,
-				&answer, err);
-
-	if (rc == 0 && member_is_true(answer, "listed"))
-		rc = err_set(err, RC_BUSY, "remove it there first", "address %s: is in use by %s",
-			     ip, member);
-	else if (rc && rc != RC_UNSUPPORTED)
-		rc = err_set(err, RC_STATE, "see holdfast status",
-			     "address %s: %s does not tell whether it has it", ip, member);
-	else
-		rc = 0;
-	json_decref(answer);
-	return rc;
-}
-
 static int others_check(const json_t *status, const char *ip, struct err *err)
 {
 	const json_t *member;
@@ -102,7 +82,7 @@ static int others_check(const json_t *status, const char *ip, struct err *err)
 			       "%s is lost, and may still have the address", unproven_find(status));
 	json_array_foreach (json_object_get(status, "members"), i, member)
 		if (!member_is(status, "name", json_string_value(member)) &&
-		    member_check(json_string_value(member), ip, err))
+		    address_member_check(json_string_value(member), ip, CLUSTERD_MS, err))
 			return err->rc;
 	return 0;
 }

@@ -23,6 +23,7 @@ enum {
 	PROBES = 2, /* so many in a row must stay without an answer */
 	PROBE_MS = 10,
 	OWNER_PATIENCE_MS = 1500, /* the kernel of a former owner may be a second late */
+	MEMBER_PATIENCE_MS = 250,
 	CLUSTERD_PATIENCE_MS = 15000,
 	AGAIN_MS = 50,
 	RESETS_MS = 500,
@@ -265,6 +266,49 @@ static int renewal_set(const struct floating *it, int is_wanted, struct err *err
 		       is_wanted ? "this node has no lease" : "clusterd still renews it");
 }
 
+int address_member_check(const char *member, const char *ip, int64_t timeout_ms, struct err *err)
+{
+	json_t *answer = NULL;
+	int rc = rpc_client_ask(&clusterd_daemon, "has-address",
+				json_pack("{s:s, s:s}", "on", member, "ip", ip), timeout_ms,
+				&answer, err);
+
+	if (rc == 0 && member_is_true(answer, "listed"))
+		rc = err_set(err, RC_BUSY, "remove it there first", "address %s: is in use by %s",
+			     ip, member);
+	else if (rc && rc != RC_UNSUPPORTED)
+		rc = err_set(err, RC_STATE, "see holdfast status",
+			     "address %s: %s does not tell whether it has it", ip, member);
+	else
+		rc = err->rc = 0;
+	json_decref(answer);
+	return rc;
+}
+
+/* A member without a link does not hear the question to the LAN. Like that, this proves nothing, so silence holds up no start. */
+static int members_check(const struct ip *ip, struct err *err)
+{
+	const int turn = byte_lock("looks", ip->bytes[ip->size - 1] % TURNS, MONO_NEVER);
+	json_t *status = NULL, *member;
+	int rc = rpc_client_ask(&clusterd_daemon, "status", NULL, MEMBER_PATIENCE_MS, &status, err);
+	size_t i;
+
+	if (rc || !member_is_true(status, "quorate"))
+		json_object_clear(status);
+	rc = 0;
+	json_array_foreach (json_object_get(status, "members"), i, member) {
+		const char *name = json_string_value(member);
+
+		if (rc != RC_BUSY && name && !member_is(status, "name", name) &&
+		    !clusterd_is_silent(status, name))
+			rc = address_member_check(name, IP_TEXT(ip), MEMBER_PATIENCE_MS, err);
+	}
+	json_decref(status);
+	if (turn >= 0)
+		close(turn);
+	return err->rc = rc == RC_BUSY ? rc : 0;
+}
+
 /* ---- start and stop ---- */
 
 static int silence_await(int fd, const struct lan *lan, const struct ip *ip, struct err *err)
@@ -350,7 +394,7 @@ int address_start(const struct resource *resource, enum address_life life, struc
 		rc = strays_remove(&sight.it, 1, err);
 	} else {
 		fd = lan_probe_open(&lan, &sight.it.ip);
-		rc = silence_await(fd, &lan, &sight.it.ip, err);
+		rc = silence_await(fd, &lan, &sight.it.ip, err) ?: members_check(&sight.it.ip, err);
 	}
 	if (rc == 0)
 		rc = life == ADDRESS_LEASED ? renewal_set(&sight.it, 1, err)

@@ -42,6 +42,38 @@ ip=10.13.1.50
 	[[ $output == *"is in use by a"* ]]
 }
 
+@test "S5: the peers count on the former lifetime until the kernel has the new one" {
+	local text
+	cluster 2 --packages --guard --watchdog none --set 'NO_QUORUM_POLICY freeze'
+	nodes kill b clusterd
+	LD_PRELOAD=$HOLDFAST_BUILD/tests/held_address.so ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 nodes start b clusterd
+	printf '%s\n' 'package_name web' 'node_name b' 'node_name a' 'ip_subnet 10.13.1.0' "ip_address $ip" >web.conf
+	eventually op a package-apply "texts: [$(jq -Rs . web.conf)]"
+	runs_on b web
+	touch "$NODES/b/run/held"
+	text=$(sed s/freeze/stop/ "$NODES/a/state/cluster.conf" | jq -Rs .)
+	eventually op a apply "text: $text"
+	for node in a b; do await "$node" '.quorate and .timing.policy == "stop" and .config.in_force'; done
+	beats_pass a 4
+	nodes kill b clusterd packaged lockd
+	nodes unplug b 1
+	await a '.nodes[1].proof.data == "reservation"'
+	beats_pass a 16
+	has b $ip forever
+	nodes is a '.nodes[1].proof.addresses == null'
+	lacks a $ip
+}
+
+@test "a package does not take its address from a member that the LAN does not reach" {
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	printf '%s\n' 'package_name web' 'node_name b' 'ip_subnet 10.13.1.0' "ip_address $ip" >web.conf
+	on a cmmodnet -a -i $ip 10.13.1.0
+	nodes unplug a 1
+	op a package-apply "texts: [$(jq -Rs . web.conf)]"
+	eventually grep -qs 'is in use by a' "$NODES/b/state/packages/web.log"
+	lacks b $ip
+}
+
 @test "of two that add an address at once, the later one gives it up" {
 	local home=$NODES/b/run/clusterd.sock late
 	cluster 2 --set 'MEMBER_TIMEOUT 3s'
