@@ -167,6 +167,19 @@ static void heir_knows_the_bounds_that_were_named(void **state)
 	assert_int_equal(it.node.views.config.named_bounds.reset_ms, 1234);
 }
 
+static void heir_knows_what_rests_on_the_former_lease(void **state)
+{
+	const mono_t until = mono_add_ms(now, MEMBER_MS);
+
+	(void)state;
+	memory.first = memory.incarnation = 7;
+	memory.lease.until = until;
+	memory.addresses_kept_until = MONO_NEVER;
+	time_passes(STEP_MS);
+	assert_int_equal(it.node.views.config.inherited_until.ns, until.ns);
+	assert_true(mono_is_never(it.node.addresses_kept_until));
+}
+
 static void ejection_is_no_cut(void **state)
 {
 	(void)state;
@@ -672,6 +685,50 @@ static void lock_disks_are_confirmed_by_an_answer_of_this_stay(void **state)
 	assert_true(world.disks_token == 99 && world.disks_id == 7);
 }
 
+/* n2 answers each question for so long. Returns whether that shows a twin of the lock disk. */
+static int shows_twin(unsigned ms, int we_write, int64_t id)
+{
+	for (unsigned passed = 0; passed < ms; passed += STEP_MS) {
+		now = mono_add_ms(now, STEP_MS);
+		same_disks_written(we_write);
+		world.disks_token = 0;
+		same_disks_look(&it);
+		same_disks_heard(&it, 2, world.disks_token, (uint64_t)id);
+	}
+	return nodes_have(memory.unseen_writers, 2);
+}
+
+/* S12 */
+static void member_that_writes_unseen_shows_a_twin(void **state)
+{
+	enum { ID = 7, LOCKD_LEASE_MS = 5 * MEMBER_MS, LONG_MS = 10 * MEMBER_MS };
+	const struct view *own;
+	struct view view;
+
+	(void)state;
+	configured();
+	own = it.view;
+	view = *own;
+	view.members |= node_bit(2);
+	it.view = &view;
+	same_disks_stay(&it, 1, ID);
+	assert_false(shows_twin(LONG_MS, 0, ID));
+	assert_false(shows_twin(LONG_MS, 1, ID + 1));
+	/* It loses its disk twice, and says so each time when its lease ends. */
+	for (int i = 0; i < 2; i++) {
+		assert_false(shows_twin(LOCKD_LEASE_MS, 1, ID));
+		assert_false(shows_twin(2 * MEMBER_MS, 1, ID + 1));
+	}
+	assert_true(shows_twin(LONG_MS, 1, ID));
+	assert_true(shows_twin(LONG_MS, 0, ID + 1));
+	it.node.on_disk = node_bit(2);
+	assert_false(shows_twin(LONG_MS, 1, ID));
+	it.node.on_disk = 0;
+	assert_true(shows_twin(LONG_MS, 1, ID));
+	it.view = own;
+	assert_false(shows_twin(STEP_MS, 1, ID));
+}
+
 static void lockd_is_told_the_lease_as_it_is(void **state)
 {
 	(void)state;
@@ -687,6 +744,7 @@ int main(void)
 		TEST(silence_of_lockd_proves_nothing),
 		TEST(lockd_is_told_the_lease_as_it_is),
 		TEST(lock_disks_are_confirmed_by_an_answer_of_this_stay),
+		TEST(member_that_writes_unseen_shows_a_twin),
 		TEST(error_of_lockd_proves_nothing),
 		TEST(holder_that_does_not_vouch_proves_nothing),
 		TEST(cut_ends_when_it_is_no_longer_wanted),
@@ -698,6 +756,7 @@ int main(void)
 		TEST(halt_fails_while_a_silent_member_may_have_a_lease),
 		TEST(lease_that_has_run_out_holds_up_no_halt),
 		TEST(heir_knows_the_bounds_that_were_named),
+		TEST(heir_knows_what_rests_on_the_former_lease),
 		TEST(ejection_is_no_cut),
 		TEST(watchdog_counts_from_the_start_of_the_lease),
 		TEST(shorter_deadline_is_one_that_an_heir_can_take_over),
