@@ -33,6 +33,7 @@
  *
  * Step 2 has a premise: no other address of that machine changes during the last second. That would make the kernel
  * look, and rest. So the next owner also asks the LAN, and waits while the old one answers (docs/addresses.md).
+ * A system call that takes longer is made good by the next step, so clusterd must outlive it by a tenth of a second.
  *
  * The survivor of two keeps its addresses until t - H + A, by the first claim. That is H after its claim has begun.
  * After a slower decision they are away until the next lease. Their connections outlast that.
@@ -51,6 +52,7 @@ enum {
 	TIMING_BEATS_PER_LEASE = 10, /* at least */
 	TIMING_ADDRESS_MIN_MS = 1075,
 	TIMING_ADDRESS_LATE_MS = 350,  /* K */
+	TIMING_ADDRESS_CALL_MS = 20,   /* of step 2 */
 	TIMING_ADDRESS_REST_MS = 1100, /* of step 3, with its timer */
 };
 

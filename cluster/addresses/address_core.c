@@ -18,6 +18,14 @@ void address_core_doubt(struct address_core *core)
 	core->is_removed = 0;
 }
 
+void address_core_answered(struct address_core *core, int64_t took_ms)
+{
+	if (took_ms <= TIMING_ADDRESS_CALL_MS || mono_is_never(core->expires))
+		return;
+	core->expires = mono_add_ms(core->expires, took_ms - TIMING_ADDRESS_CALL_MS);
+	core->was_late = 1;
+}
+
 void address_core_announce(struct address_core *core)
 {
 	core->announced = 0;
@@ -35,13 +43,13 @@ static uint32_t renew(struct address_core *core, mono_t now, mono_t until)
 		mono_add_ms(core->expires, (int64_t)GAIN_MS_PER_SECOND * seconds), expires);
 	const int is_stale = mono_is_never(until) && mono_reached(now, core->refresh_at);
 
-	if (!seconds || !(gains || is_stale || core->is_doubted))
+	if (!seconds || !(gains || is_stale || core->is_doubted || core->was_late))
 		return 0;
 	if (mono_reached(now, core->expires))
 		address_core_announce(core);
 	core->expires = expires;
 	core->refresh_at = mono_add_ms(now, REFRESH_MS);
-	core->is_doubted = core->is_removed = 0;
+	core->is_doubted = core->is_removed = core->was_late = 0;
 	return seconds;
 }
 

@@ -22,7 +22,7 @@ struct address_core {
 	mono_t refresh_at; /* of one that lasts for ever */
 	mono_t announce_at;
 	unsigned announced;
-	int is_removed, is_doubted;
+	int is_removed, is_doubted, was_late;
 };
 
 struct address_out {
@@ -32,6 +32,10 @@ struct address_out {
 
 /* `until` is s + A of the node's last lease, or MONO_NEVER. */
 struct address_out address_core_step(struct address_core *core, mono_t now, mono_t until);
+
+/* The kernel has answered so long after the step that gave a lifetime. That counts from when it arrived, and so may end
+ * too late. The next step then gives one that fits, or removes the address. */
+void address_core_answered(struct address_core *core, int64_t took_ms);
 
 /* The kernel may not have what it was given. */
 void address_core_doubt(struct address_core *core);

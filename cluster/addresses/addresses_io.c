@@ -217,6 +217,14 @@ static void renewal_take(struct question *question)
 		held_load(&question->ip);
 }
 
+/* S5: it may have lifetimes of another configuration. */
+static int kernel_may_keep_more(mono_t until)
+{
+	const mono_t kept = part.daemon->memory->addresses_kept_until;
+
+	return mono_before(until, kept) && mono_before(clock_now(), kept);
+}
+
 static void round_begin(uv_timer_t *timer)
 {
 	struct clusterd *daemon = part.daemon;
@@ -237,8 +245,9 @@ static void round_begin(uv_timer_t *timer)
 		FOR_EACH_HELD (it)
 			address_core_announce(&it->core);
 	round->until = daemon->lease.since ? daemon->memory->addresses_until : (mono_t){ 0 };
-	if (round->count && mono_before(daemon->memory->addresses_kept_until, round->until))
+	if (mono_before(daemon->memory->addresses_kept_until, round->until))
 		daemon->memory->addresses_kept_until = round->until;
+	round->wants_subnets |= kernel_may_keep_more(round->until);
 	round->drops_all = is_last_to_stop(daemon);
 	part.is_due = part.announces = 0;
 	errand_add(&part.errands, &part.errand);
@@ -257,13 +266,18 @@ static void round_work(struct errand *errand)
 	round_run(&part.round);
 }
 
-/* S5: the kernel may have had longer lifetimes, from another configuration. One that it has refused to change stays. */
-static void lifetimes_note(struct memory *memory)
+/* The kernel may have refused a shorter lifetime. And nobody gives one to an address whose stop has got halfway. */
+static void lifetimes_note(const struct round *round)
 {
+	if (!round->wants_subnets || round->subnets_rc)
+		return;
+	for (size_t i = 0; i < round->subnets_count; i++)
+		if (round->addresses[i].is_floating && !held_find(&round->addresses[i].ip))
+			return;
 	FOR_EACH_HELD (it)
 		if (it->core.is_doubted)
 			return;
-	memory->addresses_kept_until = part.round.count ? part.round.until : (mono_t){ 0 };
+	part.daemon->memory->addresses_kept_until = round->until;
 }
 
 static void round_done(struct errand *errand)
@@ -277,7 +291,7 @@ static void round_done(struct errand *errand)
 		floating_forget(round->home, &round->held[i].address.ip);
 		held_forget(&round->held[i]);
 	}
-	lifetimes_note(part.daemon->memory);
+	lifetimes_note(round);
 	if (!round->count)
 		lease_detach(part.daemon, DEPENDANT);
 	node_has_addresses(part.daemon, round->count > 0);
@@ -355,7 +369,8 @@ static void news_take(struct clusterd *daemon, const struct dispatch_news *news)
 	/* After a split the neighbours on the other side have missed what was announced. */
 	part.announces |= news->kind == DISPATCH_VIEW ||
 			  (news->kind == DISPATCH_CHANNEL && news->channel.state == CHANNEL_UP);
-	if (part.round.count && news->kind == DISPATCH_MEMBERSHIP)
+	if (news->kind == DISPATCH_MEMBERSHIP &&
+	    (part.round.count || kernel_may_keep_more(memory->addresses_until)))
 		round_ask();
 }
 

@@ -38,6 +38,7 @@ static void held_put(const struct round *round, struct held *it, enum floating_s
 static void held_step(const struct round *round, struct held *it, enum floating_side side,
 		      const struct lan *lan)
 {
+	const mono_t now = clock_now();
 	struct address_out out;
 
 	if (lan->device != it->lan.device || lan->has_link != it->lan.has_link ||
@@ -46,12 +47,14 @@ static void held_step(const struct round *round, struct held *it, enum floating_
 		address_core_announce(&it->core);
 	}
 	it->lan = *lan;
-	out = address_core_step(&it->core, clock_now(), round->until);
+	out = address_core_step(&it->core, now, round->until);
 	it->is_announced = out.announces;
 	if (out.removes)
 		held_remove(it);
-	if (out.lifetime_s)
+	if (out.lifetime_s) {
 		held_put(round, it, side, out.lifetime_s);
+		address_core_answered(&it->core, mono_diff_ms(now, clock_now()));
+	}
 	if (it->is_announced)
 		lan_announce(lan, &it->address.ip);
 }

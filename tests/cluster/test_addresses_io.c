@@ -31,12 +31,16 @@ static struct memory memory;
 static struct clusterd it = { .memory = &memory, .socket = home, .lease.since = 1 };
 static struct errand *errand; /* NULL: no round is under way */
 static mono_t round_until;
-static int kernel_refuses, is_listed;
+static int kernel_refuses, kernel_has_stray, is_listed;
 
 /* ---- stand-ins ---- */
 
 void round_run(struct round *round)
 {
+	static struct netlink_address stray = { .is_floating = 1 };
+
+	round->addresses = &stray;
+	round->subnets_count = kernel_has_stray;
 	round_until = round->until;
 	round->held->core.is_doubted = kernel_refuses;
 }
@@ -148,6 +152,10 @@ static void longer_lifetime_counts_until_the_kernel_has_taken_a_shorter(void **s
 	lease_comes(until, 0);
 	assert_true(mono_is_never(memory.addresses_kept_until));
 	kernel_refuses = 0;
+	kernel_has_stray = 1;
+	round_passes();
+	assert_true(mono_is_never(memory.addresses_kept_until));
+	kernel_has_stray = 0;
 	round_passes();
 	assert_int_equal(memory.addresses_kept_until.ns, until.ns);
 }

@@ -14,6 +14,7 @@
 
 static mono_t now = { 1 };
 static int standstill_ms, is_in_kernel, announcements, removal_rc;
+static uint32_t given_s;
 
 mono_t clock_now(void)
 {
@@ -35,7 +36,8 @@ enum floating_side floating_choose(const char *home, const struct floating *it, 
 int floating_put(const struct floating *it, enum floating_side side, unsigned device,
 		 uint32_t lifetime_s, struct err *err)
 {
-	(void)it, (void)side, (void)device, (void)lifetime_s, (void)err;
+	(void)it, (void)side, (void)device, (void)err;
+	given_s = lifetime_s;
 	now = mono_add_ms(now, standstill_ms);
 	is_in_kernel = 1;
 	return 0;
@@ -79,6 +81,37 @@ static void a_renewal_after_the_lease_is_taken_back(void **state)
 	}
 }
 
+/* S5: the first lifetime arrives when only a shorter one fits, or none. */
+static void a_late_renewal_is_made_good(void **state)
+{
+	(void)state;
+	for (int fits = 0; fits < 2; fits++) {
+		struct held held = { 0 };
+		struct round round = { .until = mono_add_ms(now, 6500), .held = &held, .count = 1 };
+
+		standstill_ms = fits ? 3500 : 6000;
+		round_run(&round);
+		assert_int_equal(given_s, 5);
+		assert_false(held.core.is_doubted);
+		standstill_ms = 0;
+		round_run(&round);
+		assert_int_equal(is_in_kernel ? given_s : 0, fits ? 2 : 0);
+	}
+}
+
+static void a_late_renewal_stays_under_a_newer_lease(void **state)
+{
+	struct held held = { 0 };
+	struct round round = { .until = mono_add_ms(now, 1075), .held = &held, .count = 1 };
+
+	(void)state;
+	standstill_ms = 400;
+	round_run(&round);
+	round.until = mono_add_ms(now, 990);
+	round_run(&round);
+	assert_true(is_in_kernel);
+}
+
 /* S1 */
 static void an_address_that_stays_is_not_dropped(void **state)
 {
@@ -98,6 +131,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_renewal_after_the_lease_is_taken_back),
+		cmocka_unit_test(a_late_renewal_is_made_good),
+		cmocka_unit_test(a_late_renewal_stays_under_a_newer_lease),
 		cmocka_unit_test(an_address_that_stays_is_not_dropped),
 	};
 
