@@ -20,7 +20,8 @@ struct held {
 	struct address_core core;
 	enum floating_side side; /* FLOATING_SIDES: not known */
 	struct lan lan;
-	struct err why;		      /* the kernel has refused it */
+	struct err why; /* the kernel has refused it */
+	int must_go;
 	int is_dropped, is_announced; /* in this round */
 	int is_told_standby, is_told_refused, is_told_lapsed;
 };

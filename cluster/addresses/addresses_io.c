@@ -82,6 +82,7 @@ static void held_load(const struct ip *ip)
 		*it = (struct held){ .side = FLOATING_SIDES };
 	}
 	it->address = address;
+	it->must_go = 0;
 	address_core_doubt(&it->core);
 }
 
@@ -208,13 +209,18 @@ static int is_last_to_stop(const struct clusterd *daemon)
 
 static void renewal_take(struct question *question)
 {
+	struct held *it = held_find(&question->ip);
 	struct err err;
 
-	if (member_is_true(question->call->request, "asks") &&
-	    floating_accept(part.round.home, &question->ip, &err))
+	if (member_is_true(question->call->request, "drops")) {
+		if (it)
+			it->must_go = 1;
+	} else if (member_is_true(question->call->request, "asks") &&
+		   floating_accept(part.round.home, &question->ip, &err)) {
 		clusterd_call_end(&question->call, NULL, &err);
-	else
+	} else {
 		held_load(&question->ip);
+	}
 }
 
 /* S5: it may have lifetimes of another configuration. */

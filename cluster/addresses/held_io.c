@@ -86,14 +86,15 @@ void round_run(struct round *round)
 	for (size_t i = 0; i < round->count; i++) {
 		struct held *it = &round->held[i];
 
-		if (round->drops_all) {
+		if (round->drops_all || it->must_go) {
 			held_remove(it);
 			it->is_dropped = !it->why.rc;
 			continue;
 		}
 		/* Most have the interfaces of the one before. */
-		if (i == 0 || memcmp(it->address.interfaces, it[-1].address.interfaces,
-				     sizeof it->address.interfaces) != 0)
+		if (i == 0 || it[-1].must_go ||
+		    memcmp(it->address.interfaces, it[-1].address.interfaces,
+			   sizeof it->address.interfaces) != 0)
 			side = floating_choose(round->home, &it->address, &lan);
 		held_step(round, it, side, &lan);
 	}

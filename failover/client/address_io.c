@@ -201,10 +201,13 @@ int address_lock(const struct resource *resource, struct err *err)
 		       strerror(errno));
 }
 
+enum wish { WISH_READ, WISH_ACCEPT /* after floating_ask() */, WISH_DROP };
+
 /* Have it read the file of the address anew. Returns 1 if it has renewed the address, 0 if it has not, or an rc.
- * `asks`: after floating_ask(). A clusterd that does not run will read the accepted files when it starts. */
-static int clusterd_tell(const struct ip *ip, int asks, mono_t deadline, struct err *err)
+ * A clusterd that does not run will read the accepted files when it starts. */
+static int clusterd_tell(const struct ip *ip, enum wish wish, mono_t deadline, struct err *err)
 {
+	const int asks = wish == WISH_ACCEPT;
 	struct rpc_client *client;
 	json_t *answer = NULL;
 	int turn = byte_lock("turns", ip->bytes[ip->size - 1] % TURNS, MONO_NEVER);
@@ -212,7 +215,8 @@ static int clusterd_tell(const struct ip *ip, int asks, mono_t deadline, struct 
 
 	if (rc == 0) {
 		rc = rpc_client_call(client, "address",
-				     json_pack("{s:s, s:b}", "ip", IP_TEXT(ip), "asks", asks),
+				     json_pack("{s:s, s:b, s:b}", "ip", IP_TEXT(ip), "asks", asks,
+					       "drops", wish == WISH_DROP),
 				     deadline, NULL, NULL, &answer, err);
 		/* One of an earlier version finds it at the next call. */
 		if (rc == 0 && asks && !member_is_true(answer, "accepts"))
@@ -255,7 +259,7 @@ static int renewal_set(const struct floating *it, int is_wanted, struct err *err
 			floating_forget(home(), &it->ip);
 		else if (floating_ask(home(), it, err))
 			return err->rc;
-		rc = clusterd_tell(&it->ip, is_wanted, deadline, err);
+		rc = clusterd_tell(&it->ip, is_wanted ? WISH_ACCEPT : WISH_READ, deadline, err);
 		if (rc == is_wanted)
 			return err->rc = 0;
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
@@ -416,8 +420,8 @@ int address_check(const struct resource *resource, struct err *err)
 		return err_set(err, RC_STATE, "see ip address",
 			       "address %s: is not on this machine", resource->name);
 	if (!sight.device &&
-	    is_refusal(
-		    clusterd_tell(&sight.it.ip, 0, mono_add_ms(clock_now(), 20L * AGAIN_MS), err)))
+	    is_refusal(clusterd_tell(&sight.it.ip, WISH_READ,
+				     mono_add_ms(clock_now(), 20L * AGAIN_MS), err)))
 		return err->rc;
 	return err->rc = 0;
 }
@@ -500,6 +504,16 @@ static void connections_reset(struct ip *ip)
 		process_child_wait(pid, RESETS_MS);
 }
 
+static int sides_remove(const struct sight *sight, struct err *err)
+{
+	int rc = 0;
+
+	for (unsigned side = 0; side < FLOATING_SIDES && !sight->is_stationary; side++)
+		if (floating_remove(&sight->it, side, err))
+			rc = err->rc;
+	return rc;
+}
+
 int address_stop(const struct resource *resource, struct err *err)
 {
 	struct sight sight;
@@ -510,10 +524,16 @@ int address_stop(const struct resource *resource, struct err *err)
 	/* A reset can be sent only while the address is here. Where the kernel sends none, the next owner does. */
 	if (!sight.is_stationary && !group_is_inside(0))
 		connections_reset(&sight.it.ip);
+	/* S5: this process may be killed. So the address goes before its file, or else no halt would remove it. */
+	if (sight.is_listed) {
+		struct err ignored;
+
+		clusterd_tell(&sight.it.ip, WISH_DROP, mono_add_ms(clock_now(), 20L * AGAIN_MS),
+			      &ignored);
+		sides_remove(&sight, &ignored);
+	}
 	rc = renewal_set(&sight.it, 0, err);
-	for (unsigned side = 0; side < FLOATING_SIDES && !sight.is_stationary; side++)
-		if (floating_remove(&sight.it, side, err))
-			rc = err->rc;
+	rc = sides_remove(&sight, err) ?: rc;
 	return (sight.device ? strays_remove(&sight.it, 0, err) : 0) ?: rc;
 }
 

@@ -202,6 +202,25 @@ static void heir_of_a_stopped_node_renews_nothing(void **state)
 	assert_false(heir_renews(&core, 11));
 }
 
+/* S5: MEMBER_TIMEOUT was twice as long. */
+static void heir_reports_the_former_bound_while_the_kernel_may_need_it(void **state)
+{
+	struct view_facts facts = { .now = mono_add_ms(start, TIMING_MEMBER_DEFAULT_MS),
+				    .store = { .version.identity = 21, .is_trusted = 1 } };
+	struct view_core core;
+	struct view_out out;
+
+	(void)state;
+	assert_true(heir_renews(&core, 0));
+	core.view.bounds.address_ms = 2 * core.bounds.address_ms;
+	for (int is_longer = 0; is_longer < 2; is_longer++) {
+		facts.addresses_kept_until = mono_add_ms(core.addresses_until, is_longer);
+		view_core_step(&core, &facts, &out);
+		assert_int_equal(core.reports[1].bounds.address_ms,
+				 (1 + is_longer) * core.bounds.address_ms);
+	}
+}
+
 static void heir_with_longer_terms_stays_within_the_named_bounds(void **state)
 {
 	const struct view_facts facts = { .now = mono_add_ms(start, TIMING_MEMBER_DEFAULT_MS),
@@ -753,6 +772,7 @@ int main(void)
 		cmocka_unit_test(untrusted_store_renews_no_lease),
 		cmocka_unit_test(peer_with_a_later_view_renews_no_lease),
 		cmocka_unit_test(heir_of_a_stopped_node_renews_nothing),
+		cmocka_unit_test(heir_reports_the_former_bound_while_the_kernel_may_need_it),
 		cmocka_unit_test(heir_with_longer_terms_stays_within_the_named_bounds),
 		cmocka_unit_test(evicted_node_has_no_quorum),
 		cmocka_unit_test(forced_view_counts_from_no_sign_of_life),

@@ -64,8 +64,22 @@ ip=10.13.1.50
 	lacks a $ip
 }
 
+@test "S5: a removal that is killed at any of its requests leaves nothing that a halt would miss" {
+	local turns=/run/holdfast/clusterd.sock.turns
+	cluster 2 --guard --set 'NO_QUORUM_POLICY freeze'
+	for request in 1 2; do
+		on b cmmodnet -a -i 10.13.1.5$request 10.13.1.0
+		run ! on b strace -o /dev/null -P $turns -e inject=openat:signal=KILL:when=$request cmmodnet -r -i 10.13.1.5$request 10.13.1.0
+	done
+	nodes restart b clusterd
+	await b .quorate
+	on b cmhaltnode -f
+	lacks b 10.13.1.51
+	lacks b 10.13.1.52
+}
+
 @test "a package does not take its address from a member that the LAN does not reach" {
-	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	cluster 3 --packages --set 'MEMBER_TIMEOUT 3s'
 	printf '%s\n' 'package_name web' 'node_name b' 'ip_subnet 10.13.1.0' "ip_address $ip" >web.conf
 	on a cmmodnet -a -i $ip 10.13.1.0
 	nodes unplug a 1
