@@ -42,6 +42,14 @@ ip=10.13.1.50
 	[[ $output == *"is in use by a"* ]]
 }
 
+@test "S1: cmmodnet adds nothing while a member does not tell whether it has the address" {
+	cluster 2 --set 'MEMBER_TIMEOUT 30s'
+	nodes signal STOP a clusterd
+	run -1 on b cmmodnet -a -i $ip 10.13.1.0
+	[[ $output == *"a does not tell whether it has it"* ]]
+	lacks b $ip
+}
+
 @test "S5: the peers count on the former lifetime until the kernel has the new one" {
 	local text
 	cluster 2 --packages --guard --watchdog none --set 'NO_QUORUM_POLICY freeze'

@@ -586,6 +586,7 @@ b_forms_alone() { on b cmruncl -n b -f <<<a; }
 	members a b
 	is_doubted() { nodes ask a packages | jq -e .doubt; }
 	eventually is_doubted
+	nodes ask a package-forget-node '"node":"a","preview":true' | grep 'is no silent or rebooted node'
 	nodes power off a
 	# As a clone from before that start.
 	rm "$NODES/a/state/packages/old.by-hand"

@@ -404,6 +404,42 @@ static void a_receipt_does_not_stand_for_a_commit(void **state)
 	assert_true(asked.commits == 1 && asked.rc == 0);
 }
 
+/* The first `parts` workings change a value. The others find it in the mirror. */
+static int routine_work_out(struct change *change)
+{
+	change->is_routine = 1;
+	if (asked.workings++ < asked.parts)
+		bytes_put8(&change->out, 0);
+	return 0;
+}
+
+/* Did it end by a question to clusterd, and not by a write? */
+static int routine_is_checked(int failed_writes)
+{
+	static const struct change_op op = { "value-set", routine_work_out, 0, NULL };
+	json_t *request = json_object();
+	struct rpc_call call = { .request = request };
+
+	asked = (struct asked){ .rc = RC_BUSY, .parts = failed_writes };
+	packaged.since = 1;
+	turn_request(&call, &op);
+	for (turn_settle(); asked.rc; turn_settle())
+		put_answer(asked.workings && asked.workings <= failed_writes
+				   ? &(struct err){ .rc = RC_TIMEOUT }
+				   : NULL);
+	json_decref(request);
+	return asked.checks;
+}
+
+/* S1: a write that has failed may still land, behind the value that is acknowledged. */
+static void a_repeat_is_written_after_a_write_that_has_failed(void **state)
+{
+	(void)state;
+	routine_is_checked(0);
+	assert_true(routine_is_checked(0));
+	assert_false(routine_is_checked(1));
+}
+
 static void lease_renew(int64_t for_ms)
 {
 	json_t *progress = json_pack("{s:s, s:I}", "progress", "lease", "until_ns",
@@ -1083,6 +1119,7 @@ int main(void)
 		cmocka_unit_test(no_start_takes_the_files_of_a_copy_that_has_not_halted),
 		cmocka_unit_test(the_files_of_a_start_that_has_begun_are_not_forgotten),
 		cmocka_unit_test(a_request_takes_effect_once),
+		cmocka_unit_test(a_repeat_is_written_after_a_write_that_has_failed),
 		cmocka_unit_test(the_rest_of_a_write_may_be_committed_in_the_next_view),
 		cmocka_unit_test(the_receipt_of_one_part_ends_no_request),
 		cmocka_unit_test(a_receipt_does_not_stand_for_a_commit),

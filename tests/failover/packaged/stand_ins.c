@@ -24,7 +24,8 @@ int rpc_link_ask(struct rpc_link *link, const char *op, json_t *members,
 {
 	(void)link, (void)err;
 	json_decref(members);
-	if (strcmp(op, "table-put") == 0) {
+	asked.checks += strcmp(op, "table-check") == 0;
+	if (strncmp(op, "table-", strlen("table-")) == 0) {
 		put.answered = answered;
 		put.context = context;
 	}

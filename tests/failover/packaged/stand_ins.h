@@ -9,12 +9,12 @@
 
 /* The last request. */
 extern struct asked {
-	int rc, parts, workings, was_repeated, commits;
+	int rc, parts, workings, was_repeated, commits, checks;
 	uint64_t receipt, receipt_in_log;
 	unsigned landed; /* so many of its receipts */
 } asked;
 
-/* The last "table-put", and the last "attach". */
+/* The last "table-put" or "table-check", and the last "attach". */
 extern struct question {
 	void (*answered)(void *context, const json_t *answer, const struct err *err);
 	void *context;
