@@ -533,7 +533,8 @@ int address_stop(const struct resource *resource, struct err *err)
 		sides_remove(&sight, &ignored);
 	}
 	rc = renewal_set(&sight.it, 0, err);
-	rc = sides_remove(&sight, err) ?: rc;
+	if (sides_remove(&sight, err))
+		rc = err->rc;
 	return (sight.device ? strays_remove(&sight.it, 0, err) : 0) ?: rc;
 }
 

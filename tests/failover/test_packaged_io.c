@@ -417,6 +417,7 @@ static int routine_work_out(struct change *change)
 static int routine_is_checked(int failed_writes)
 {
 	static const struct change_op op = { "value-set", routine_work_out, 0, NULL };
+	static const struct err late = { .rc = RC_TIMEOUT };
 	json_t *request = json_object();
 	struct rpc_call call = { .request = request };
 
@@ -424,9 +425,7 @@ static int routine_is_checked(int failed_writes)
 	packaged.since = 1;
 	turn_request(&call, &op);
 	for (turn_settle(); asked.rc; turn_settle())
-		put_answer(asked.workings && asked.workings <= failed_writes
-				   ? &(struct err){ .rc = RC_TIMEOUT }
-				   : NULL);
+		put_answer(asked.workings && asked.workings <= failed_writes ? &late : NULL);
 	json_decref(request);
 	return asked.checks;
 }
