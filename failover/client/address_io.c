@@ -504,6 +504,18 @@ static void connections_reset(struct ip *ip)
 		process_child_wait(pid, RESETS_MS);
 }
 
+/* Returns 0 once clusterd has answered, or if none runs. */
+static int drop_await(const struct ip *ip, struct err *err)
+{
+	const mono_t deadline = address_patience_end(CLUSTERD_PATIENCE_MS);
+	int rc;
+
+	while ((rc = clusterd_tell(ip, WISH_DROP, deadline, err)) < 0 && !is_refusal(rc) &&
+	       mono_before(clock_now(), deadline))
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	return rc < 0 ? rc : (err->rc = 0);
+}
+
 static int sides_remove(const struct sight *sight, struct err *err)
 {
 	int rc = 0;
@@ -524,17 +536,13 @@ int address_stop(const struct resource *resource, struct err *err)
 	/* A reset can be sent only while the address is here. Where the kernel sends none, the next owner does. */
 	if (!sight.is_stationary && !group_is_inside(0))
 		connections_reset(&sight.it.ip);
-	/* S5: this process may be killed. So the address goes before its file, or else no halt would remove it. */
-	if (sight.is_listed) {
-		struct err ignored;
-
-		clusterd_tell(&sight.it.ip, WISH_DROP, mono_add_ms(clock_now(), 20L * AGAIN_MS),
-			      &ignored);
-		sides_remove(&sight, &ignored);
-	}
-	rc = renewal_set(&sight.it, 0, err);
+	/* S5: this process may be killed. So the file stays for as long as the address is in the kernel or may come back, or else no
+	 * halt would remove that. A clusterd that starts in between finds the file, so it is told again. */
+	rc = drop_await(&sight.it.ip, err);
 	if (sides_remove(&sight, err))
 		rc = err->rc;
+	if (rc == 0)
+		rc = renewal_set(&sight.it, 0, err) ?: sides_remove(&sight, err);
 	return (sight.device ? strays_remove(&sight.it, 0, err) : 0) ?: rc;
 }
 

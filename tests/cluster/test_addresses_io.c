@@ -31,7 +31,7 @@ static struct memory memory;
 static struct clusterd it = { .memory = &memory, .socket = home, .lease.since = 1 };
 static struct errand *errand; /* NULL: no round is under way */
 static mono_t round_until;
-static int kernel_refuses, kernel_has_stray, is_listed;
+static int kernel_refuses, listing_rc, kernel_has_stray, is_listed;
 
 /* ---- stand-ins ---- */
 
@@ -42,7 +42,9 @@ void round_run(struct round *round)
 	round->addresses = &stray;
 	round->subnets_count = kernel_has_stray;
 	round_until = round->until;
+	round->subnets_rc = listing_rc;
 	round->held->core.is_doubted = kernel_refuses;
+	round->held->is_dropped = round->held->must_go && !kernel_refuses;
 }
 
 int errands_begin(struct errands *errands, uv_loop_t *loop, struct err *err)
@@ -156,21 +158,30 @@ static void longer_lifetime_counts_until_the_kernel_has_taken_a_shorter(void **s
 	round_passes();
 	assert_true(mono_is_never(memory.addresses_kept_until));
 	kernel_has_stray = 0;
+	listing_rc = -1;
+	round_passes();
+	assert_true(mono_is_never(memory.addresses_kept_until));
+	listing_rc = 0;
 	round_passes();
 	assert_int_equal(memory.addresses_kept_until.ns, until.ns);
 }
 
-static int has_address(const char *ip)
+/* The request is taken. */
+static void ask(const char *name, json_t *request)
 {
-	json_t *request = json_pack("{s:s}", "ip", ip);
 	struct rpc_call call = { .request = request };
 	const struct clusterd_op *op = addresses_part.ops;
 
-	while (strcmp(op->name, "has-address") != 0)
+	while (strcmp(op->name, name) != 0)
 		op++;
 	op->run(&it, &call);
 	round_passes();
 	json_decref(request);
+}
+
+static int has_address(const char *ip)
+{
+	ask("has-address", json_pack("{s:s}", "ip", ip));
 	return is_listed;
 }
 
@@ -178,6 +189,19 @@ static void address_that_has_lapsed_is_still_ours(void **state)
 {
 	assert_true(has_address("10.0.0.5"));
 	assert_false(has_address("10.0.0.6"));
+}
+
+/* The last test, for the address is gone afterwards. */
+static void drop_keeps_the_file_while_the_kernel_keeps_the_address(void **state)
+{
+	struct floating loaded;
+
+	kernel_refuses = 1;
+	ask("address", json_pack("{s:s, s:b}", "ip", "10.0.0.5", "drops", 1));
+	assert_int_equal(floating_load(home, &address.ip, &loaded), 0);
+	kernel_refuses = 0;
+	round_passes();
+	assert_int_equal(floating_load(home, &address.ip, &loaded), RC_STATE);
 }
 
 static int setup(void **state)
@@ -206,6 +230,7 @@ int main(void)
 		cmocka_unit_test(refused_lease_extends_no_address),
 		cmocka_unit_test(longer_lifetime_counts_until_the_kernel_has_taken_a_shorter),
 		cmocka_unit_test(address_that_has_lapsed_is_still_ours),
+		cmocka_unit_test(drop_keeps_the_file_while_the_kernel_keeps_the_address),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

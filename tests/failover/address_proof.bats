@@ -74,16 +74,20 @@ ip=10.13.1.50
 
 @test "S5: a removal that is killed at any of its requests leaves nothing that a halt would miss" {
 	local turns=/run/holdfast/clusterd.sock.turns
-	cluster 2 --guard --set 'NO_QUORUM_POLICY freeze'
+	cluster 2 --guard --set 'NO_QUORUM_POLICY freeze' --set 'MEMBER_TIMEOUT 5s'
 	for request in 1 2; do
 		on b cmmodnet -a -i 10.13.1.5$request 10.13.1.0
 		run ! on b strace -o /dev/null -P $turns -e inject=openat:signal=KILL:when=$request cmmodnet -r -i 10.13.1.5$request 10.13.1.0
 	done
+	on b cmmodnet -a -i 10.13.1.53 10.13.1.0
+	nodes signal STOP b clusterd
+	run ! on b timeout 1.5 cmmodnet -r -i 10.13.1.53 10.13.1.0
+	nodes signal CONT b clusterd
+	beats_pass b 2
 	nodes restart b clusterd
 	await b .quorate
 	on b cmhaltnode -f
-	lacks b 10.13.1.51
-	lacks b 10.13.1.52
+	for last in 51 52 53; do lacks b 10.13.1.$last; done
 }
 
 @test "a package does not take its address from a member that the LAN does not reach" {
