@@ -264,6 +264,16 @@ static json_int_t stop_ms(const struct clusterd *daemon)
 					     : mono_diff_ms(lease->until, lease->stop_by);
 }
 
+/* Then it is this machine that they take for the node. A full disk may keep them from deciding that. */
+static int is_joining_members(const struct clusterd *daemon)
+{
+	FOR_EACH_NODE (n, daemon->node.peers)
+		if (daemon->state == CLUSTERD_JOINING &&
+		    daemon->node.channels[n].best != CHANNEL_DOWN)
+			return 1;
+	return 0;
+}
+
 static json_t *view_json(const struct clusterd *daemon, int is_attached)
 {
 	const struct clusterd_lease *lease = &daemon->lease;
@@ -273,6 +283,7 @@ static json_t *view_json(const struct clusterd *daemon, int is_attached)
 				   view->lost, "proofs", proofs_json(daemon));
 
 	json_object_set_new(fields, "since", json_integer((json_int_t)lease->since));
+	json_object_set_new(fields, "joins", json_boolean(is_joining_members(daemon)));
 	json_object_set_new(fields, "watch", json_integer(watch_of(daemon)));
 	json_object_set_new(fields, "until_ns", json_integer(lease->until.ns));
 	json_object_set_new(fields, "stop_by_ns", json_integer(lease->stop_by.ns));

@@ -158,14 +158,17 @@ static int is_node_a_member(const struct lockd *lockd, mono_t now)
 	return 0;
 }
 
-/* The peers drop a former boot of this machine within MEMBER_TIMEOUT and a claim. Ours is 2.5 times theirs. */
+/* The peers drop a former boot of this machine within MEMBER_TIMEOUT and a claim, if they can save. Ours is 2.5 times theirs. */
 void lock_view_slot_look(struct lockd_locks *locks, mono_t now)
 {
 	struct lockd *lockd = locks->lockd;
+	const int is_joining = locks->cluster.is_joining &&
+			       mono_diff_ms(locks->cluster.told_at, now) <
+				       lockd->options.member_timeout_ms;
 	mono_t *since = &locks->cluster.second_since;
 
 	if (!lockd->options.cluster || !lockd->is_active || lockd->resting ||
-	    locks->core.view.since || !is_node_a_member(lockd, now)) {
+	    locks->core.view.since || is_joining || !is_node_a_member(lockd, now)) {
 		since->ns = 0;
 	} else if (!since->ns) {
 		*since = now;
@@ -282,6 +285,7 @@ void lock_view_run(struct rpc_call *call)
 	if (cluster->watch != member_number(call->request, "watch"))
 		cluster->watch_at = cluster->told_at;
 	cluster->watch = member_number(call->request, "watch");
+	cluster->is_joining = member_is_true(call->request, "joins");
 	cluster->has_called = 1;
 	closed_take(locks, member_text(call->request, "closed"));
 	lock_begin_core(locks);

@@ -3,6 +3,8 @@
 #
 # doubles.bats - a second machine with a node's name, and a second disk with the lock disk's identifier (S12).
 
+# shellcheck disable=SC2154,SC2016 # run sets $output; commands are for another shell
+
 bats_require_minimum_version 1.5.0
 load locks
 
@@ -24,9 +26,22 @@ teardown() { locks_teardown; }
 	logged c 'another machine seems to be the member b'
 	await b '.arbiters[0].state == "up"'
 	holds b web
+	beats_pass a 16
+	run ! grep -E ' [ab]: .*another machine seems' "$NODES/log"
 	nodes power off a
 	members b
 	runs b web
+}
+
+@test "a node that has rebooted keeps its slot while its peers cannot save a view" {
+	cluster 3
+	for node in a b; do on "$node" sh -c 'prlimit --fsize=0 --pid "$(cat /run/holdfast/clusterd.started)"'; done
+	nodes power off c
+	nodes power on c
+	eventually lockd_is c '.state == "active"'
+	beats_pass a 48
+	nodes is a '.quorate and .members == ["a", "b", "c"]'
+	run ! grep 'another machine seems' "$NODES/log"
 }
 
 @test "S2: a twin of the lock disk breaks no tie, until the members see each other on one disk" {
