@@ -13,6 +13,7 @@
 #include "base/timing_cluster.h"
 #include "cluster/daemon/clusterd.h"
 #include "cluster/daemon/memory_io.h"
+#include "cluster/daemon/node_io.h"
 #include "cluster/daemon/same_disks_io.h"
 #include "host/clock.h"
 #include "host/json.h"
@@ -264,12 +265,18 @@ static json_int_t stop_ms(const struct clusterd *daemon)
 					     : mono_diff_ms(lease->until, lease->stop_by);
 }
 
-/* Then it is this machine that they take for the node. A full disk may keep them from deciding that. */
+/* Does it talk with members that have a lease? Then it is this machine that they take for the node.
+ * A full disk may keep them from deciding that. */
 static int is_joining_members(const struct clusterd *daemon)
 {
+	struct err ignored;
+
+	/* While no incarnation runs, the channels stay as the last one has left them. */
+	if (daemon->state != CLUSTERD_JOINING || node_check(daemon, &ignored))
+		return 0;
 	FOR_EACH_NODE (n, daemon->node.peers)
-		if (daemon->state == CLUSTERD_JOINING &&
-		    daemon->node.channels[n].best != CHANNEL_DOWN)
+		if (daemon->node.channels[n].best != CHANNEL_DOWN &&
+		    daemon->node.views.reports[n].is_quorate)
 			return 1;
 	return 0;
 }

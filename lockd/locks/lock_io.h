@@ -83,7 +83,7 @@ struct lock_cluster {
 	char closed[160];	     /* why this node takes no lock; empty: it may */
 	int was_wanted, was_resting; /* as answered */
 	uint64_t held_sum;	     /* likewise */
-	int is_joining;		     /* it is no member yet, and talks with its peers */
+	int is_joining;		     /* it is no member yet, and talks with one that has a lease */
 	int has_called;		     /* it knows that this has changed */
 	json_int_t watch;	     /* its last, */
 	mono_t watch_at;	     /* and since when */

@@ -33,6 +33,26 @@ teardown() { locks_teardown; }
 	runs b web
 }
 
+@test "S12: it gives it back even if a node outside the cluster takes it for the member" {
+	cluster 3 --spares 1
+	nodes cut c a
+	nodes cut c b
+	nodes cut d a
+	members a b
+	cp -p "$NODES/key" "$NODES/d/etc"
+	cp -p "$NODES/b/state/cluster.conf" "$NODES/d/state"
+	echo b >"$NODES/d/state/node-name"
+	for lan in 1 2; do
+		on d ip address add "10.13.$lan.2/24" dev "eth$lan"
+		on c ip neighbour replace "10.13.$lan.2" lladdr "02:13:00:00:$lan:4" nud permanent dev "eth$lan"
+	done
+	nodes start d clusterd
+	await d '.nodes[2].channels[0].state == "up"'
+	nodes stop b lockd
+	nodes start d lockd
+	logged d 'another machine seems to be the member b'
+}
+
 @test "a node that has rebooted keeps its slot while its peers cannot save a view" {
 	cluster 3
 	for node in a b; do on "$node" sh -c 'prlimit --fsize=0 --pid "$(cat /run/holdfast/clusterd.started)"'; done
