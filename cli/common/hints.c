@@ -34,7 +34,8 @@ static const struct {
 	{ "holdfast cluster", "stop", "use cmhaltcl, or cmhaltnode for one node" },
 	{ "holdfast cluster", "destroy", "use cmdeleteconf" },
 	{ "holdfast package", "restart",
-	  "use holdfast package stop PACKAGE, then holdfast package start PACKAGE" },
+	  "use holdfast package stop PACKAGE, then holdfast package start -n NODE PACKAGE; without "
+	  "-n it may move" },
 	{ "holdfast package", "status|failcount",
 	  "use holdfast package list, or holdfast package show PACKAGE" },
 	{ "holdfast package", "create", "use holdfast package add" },
