@@ -129,7 +129,8 @@ static const struct clusterd_op *op_find(const char *name)
 	return NULL;
 }
 
-/* The ops take all that is not true for false. A "preview":1 would then be carried out. A null is taken out. */
+/* The ops take all that is not true for false. A "preview":1 would then be carried out. A null is taken out,
+ * but for "preview": a client that has lost its value must not get the real thing. */
 static int flags_check(json_t *request, struct err *err)
 {
 	static const char *const flags[] = {
@@ -140,7 +141,7 @@ static int flags_check(json_t *request, struct err *err)
 	for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
 		const json_t *flag = json_object_get(request, flags[i]);
 
-		if (json_is_null(flag))
+		if (json_is_null(flag) && strcmp(flags[i], "preview") != 0)
 			json_object_del(request, flags[i]);
 		else if (flag && !json_is_boolean(flag))
 			return err_set(err, RC_CONFIG, "give true or false",
