@@ -1,9 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# handover.sh - at a shutdown, halt this node and wait for that. Caller: the stop of holdfast-handover.service.
+# handover.sh - halt this node and wait for that. Callers: the stop of holdfast-handover.service at a shutdown, and
+# with the argument "stop" that of clusterd.service.
 #
 # The halt needs all daemons. But a shutdown cuts a restart short, and systemd restarts no daemon that crashes during one.
+# Nor does it start one while the stop of clusterd.service, which is ordered after them, is under way.
 # So this script keeps them running until clusterd has ended in order, which removes its socket.
 set -u
 
@@ -42,11 +44,18 @@ clusterd_halt() {
 	done
 } 2>/dev/null
 
-[ "$(systemctl is-system-running)" = stopping ] || exit 0
+if [ "${1:-}" = stop ]; then
+	# systemd also calls this after a crash, and before a restart. Most halts take less than the first second.
+	[ -n "${MAINPID:-}" ] || exit 0
+	systemctl list-jobs --no-legend clusterd.service | grep -q ' stop ' || exit 0
+	! clusterd_find || clusterd_halt
+else
+	[ "$(systemctl is-system-running)" = stopping ] || exit 0
+fi
 while [ -S $socket ]; do
 	has_failed=0 needed=
 	if ! clusterd_find; then
-		[ -S $socket ] || break
+		if [ ! -S $socket ] || [ "${1:-}" = stop ]; then break; fi
 		revive clusterd || seconds_left=0
 	fi
 	for daemon in $daemons; do

@@ -132,6 +132,19 @@ drop_in() {
 	on a systemctl daemon-reload
 }
 
+@test "a stop of clusterd hands over, though packaged was stopped first and lockd has crashed" {
+	drop_in front 'ExecStop=/bin/systemctl kill --kill-whom=main --signal=KILL lockd'
+	on a systemctl stop packaged
+	on a timeout 60 systemctl stop clusterd
+	runs_on b db
+	on a rm /run/systemd/system/front.service.d/test.conf
+	on a systemctl daemon-reload
+	on a systemctl start clusterd
+	whole a b
+	traced b 'stop front a,stop back a,start back b,start front b'
+	run ! has_said 'reset by'
+}
+
 @test "a reboot hands over in the order of the package, though daemons are down, crash, and time out" {
 	drop_in clusterd TimeoutStopSec=1
 	drop_in front 'ExecStop=/bin/systemctl kill --kill-whom=main --signal=KILL packaged' 'ExecStop=/bin/sleep 4'
