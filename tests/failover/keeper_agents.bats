@@ -444,6 +444,22 @@ odd_monitor() {
 	halt 'service halt'
 }
 
+@test "S1: nor a demotion; and a copy that is promoted and has failed is demoted before its stop" {
+	script liar 'case $1 in start) touch on ;; promote) echo 8 >role ;; stop) rm -f on role ;;' \
+		'monitor) [ ! -e role ] || exit "$(<role)"; [ -e on ] || exit 7 ;; esac'
+	start 'package_type promotable' 'agent_name x' "agent_type ocf:$T/liar"
+	await 'running*'
+	ask tell promoted
+	await 'promoted*'
+	ask tell running
+	await 'failing*'
+	echo 9 >"$T/role"
+	: >"$T/trace"
+	ask tell halted
+	await 'halted*ended*'
+	[ "$(grep -oE 'demote|stop' "$T/trace" | tail -n 2 | paste -sd,)" = demote,stop ]
+}
+
 @test "S1: nor a stop after which the monitor says \"promoted, and failed\"" {
 	script liar 'case $1 in start) touch on ;; stop) [ ! -e on ] || touch bad ;;' 'monitor) [ ! -e bad ] || exit 9; [ -e on ] || exit 7 ;; esac'
 	start 'agent_name x' "agent_type ocf:$T/liar" 'agent_halt_timeout 2'
