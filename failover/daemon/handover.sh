@@ -9,6 +9,7 @@
 # So this script keeps them running until clusterd has ended in order, which removes its socket.
 set -u
 
+caller=${1:-shutdown}
 socket=/run/holdfast/clusterd.sock
 daemons='watchdogd lockd packaged'
 # Packages have timeouts of their own. This one counts only while a daemon fails to start.
@@ -21,7 +22,8 @@ revive() {
 	systemctl stop --job-mode=ignore-dependencies "$1"
 	systemctl start --job-mode=ignore-dependencies "$1"
 	status=$?
-	systemctl stop --no-block "$1"
+	# Only a shutdown is certain to go on. The stop of a unit may time out, or become a restart.
+	[ "$caller" = stop ] || systemctl stop --no-block "$1"
 	return $status
 }
 
@@ -44,7 +46,7 @@ clusterd_halt() {
 	done
 } 2>/dev/null
 
-if [ "${1:-}" = stop ]; then
+if [ "$caller" = stop ]; then
 	# systemd also calls this after a crash, and before a restart. Most halts take less than the first second.
 	[ -n "${MAINPID:-}" ] || exit 0
 	systemctl list-jobs --no-legend clusterd.service | grep -q ' stop ' || exit 0
@@ -55,7 +57,7 @@ fi
 while [ -S $socket ]; do
 	has_failed=0 needed=
 	if ! clusterd_find; then
-		if [ ! -S $socket ] || [ "${1:-}" = stop ]; then break; fi
+		if [ ! -S $socket ] || [ "$caller" = stop ]; then break; fi
 		revive clusterd || seconds_left=0
 	fi
 	for daemon in $daemons; do

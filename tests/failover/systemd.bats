@@ -137,6 +137,7 @@ drop_in() {
 	on a systemctl stop packaged
 	on a timeout 60 systemctl stop clusterd
 	runs_on b db
+	for daemon in lockd packaged; do on a systemctl is-active $daemon; done
 	on a rm /run/systemd/system/front.service.d/test.conf
 	on a systemctl daemon-reload
 	on a systemctl start clusterd
