@@ -453,6 +453,7 @@ odd_monitor() {
 	await 'promoted*'
 	ask tell running
 	await 'failing*'
+	logged 'demot.* has failed'
 	echo 9 >"$T/role"
 	: >"$T/trace"
 	ask tell halted
