@@ -289,7 +289,7 @@ int address_member_check(const char *member, const char *ip, int64_t timeout_ms,
 	return rc;
 }
 
-/* A member without a link does not hear the question to the LAN. Like that, this proves nothing, so silence holds up no start. */
+/* A member without a link does not hear the question to the LAN. Neither question is a proof, so silence holds up no start. */
 static int members_check(const struct ip *ip, struct err *err)
 {
 	const int turn = byte_lock("looks", ip->bytes[ip->size - 1] % TURNS, MONO_NEVER);
