@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # handover.sh - halt this node and wait for that. Callers: the stop of holdfast-handover.service at a shutdown, and
-# with the argument "stop" that of clusterd.service.
+# that of clusterd.service. The second gives "stop" and the command line of clusterd.
 #
 # The halt needs all daemons. But a shutdown cuts a restart short, and systemd restarts no daemon that crashes during one.
 # Nor does it start one while the stop of clusterd.service, which is ordered after them, is under way.
@@ -10,6 +10,7 @@
 set -u
 
 caller=${1:-shutdown}
+[ $# = 0 ] || shift
 socket=/run/holdfast/clusterd.sock
 daemons='watchdogd lockd packaged'
 # Packages have timeouts of their own. This one counts only while a daemon fails to start.
@@ -36,6 +37,13 @@ clusterd_find() {
 	[ -n "$pids" ]
 }
 
+# clusterd_run COMMAND...: a unit that is stopping cannot be started. This script has its sandbox, so a child will do.
+# SIGTERM is to wait until clusterd has taken on the lease.
+clusterd_run() {
+	env --block-signal=TERM "$@" &
+	until clusterd_find || ! kill -0 $! 2>/dev/null; do sleep 0.01; done
+}
+
 # For a second. After a crash the next clusterd has only MEMBER_TIMEOUT.
 # shellcheck disable=SC2086 # a list
 clusterd_halt() {
@@ -47,7 +55,7 @@ clusterd_halt() {
 } 2>/dev/null
 
 if [ "$caller" = stop ]; then
-	# systemd also calls this after a crash, and before a restart. Most halts take less than the first second.
+	# systemd also calls this after an end in order, and before a restart. Most halts take less than the first second.
 	[ -n "${MAINPID:-}" ] || exit 0
 	systemctl list-jobs --no-legend clusterd.service | grep -q ' stop ' || exit 0
 	! clusterd_find || clusterd_halt
@@ -57,8 +65,9 @@ fi
 while [ -S $socket ]; do
 	has_failed=0 needed=
 	if ! clusterd_find; then
-		if [ ! -S $socket ] || [ "$caller" = stop ]; then break; fi
-		revive clusterd || seconds_left=0
+		[ -S $socket ] || break
+		has_failed=1
+		if [ "$caller" = stop ]; then clusterd_run "$@"; else revive clusterd || seconds_left=0; fi
 	fi
 	for daemon in $daemons; do
 		if ! runs "$daemon"; then

@@ -146,6 +146,21 @@ drop_in() {
 	run ! has_said 'reset by'
 }
 
+@test "a stop of clusterd hands over, though clusterd crashes twice meanwhile" {
+	drop_in front 'ExecStop=/usr/bin/pkill -KILL -x clusterd' 'ExecStop=/bin/sleep 12'
+	drop_in back 'ExecStop=/bin/sh -c "grep -h NoNewPrivs /proc/$$(pgrep -x clusterd)/status >/run/heir; pkill -KILL -x clusterd"'
+	on a timeout 60 systemctl stop clusterd
+	runs_on b db
+	run ! has_said 'reset by'
+	on a grep -w 1 /run/heir
+	run ! on a pgrep -x clusterd
+	on a rm /run/systemd/system/{front,back}.service.d/test.conf
+	on a systemctl daemon-reload
+	on a systemctl start clusterd
+	whole a b
+	traced b 'stop front a,stop back a,start back b,start front b'
+}
+
 @test "a reboot hands over in the order of the package, though daemons are down, crash, and time out" {
 	drop_in clusterd TimeoutStopSec=1
 	drop_in front 'ExecStop=/bin/systemctl kill --kill-whom=main --signal=KILL packaged' 'ExecStop=/bin/sleep 4'
