@@ -808,12 +808,13 @@ mount_pin() {
 
 @test "S4: a lockd that waits for a package in its stop still kills it when the lease ends" {
 	truncate -s 1M plain
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s' --set 'STOP_TIMEOUT 20s' --set "GUARDED_DISK db $PWD/plain"
+	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s' --set 'STOP_TIMEOUT 20s' --set "GUARDED_DISK db $PWD/plain"
 	on a holdfast package add db --node b --node a --set "script_log_file=$PWD/db.log" -- sleep 900
 	on b sh -c 'kill -STOP $(pidof holdfast-keeper packaged)'
 	nodes signal TERM b lockd
 	logged b 'still stopping'
 	nodes cut a b
+	nodes cut c b
 	logged b 'asked to end .th'
 	logged b 'lock db: its command is being killed'
 }
