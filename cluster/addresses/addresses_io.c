@@ -60,18 +60,18 @@ static void held_forget(struct held *it)
 	*it = part.round.held[--part.round.count];
 }
 
-/* Do as the file of this address says. */
+/* Do as the file of this address says. S1: one that cannot be read changes nothing, or no halt would remove the address. */
 static void held_load(const struct ip *ip)
 {
 	struct round *round = &part.round;
 	struct held *it = held_find(ip);
 	struct floating address;
+	const int rc = floating_load(round->home, ip, &address);
 
-	if (floating_load(round->home, ip, &address)) {
-		if (it)
-			held_forget(it);
+	if (rc == RC_STATE && it)
+		held_forget(it);
+	if (rc)
 		return;
-	}
 	if (!it) {
 		struct held *all = reallocarray(round->held, round->count + 1, sizeof *all);
 
@@ -272,7 +272,7 @@ static void round_work(struct errand *errand)
 	round_run(&part.round);
 }
 
-/* The kernel may have refused a shorter lifetime. And nobody gives one to an address whose stop has got halfway. */
+/* The kernel may have refused a shorter lifetime, or got it late. And nobody gives one to an address whose stop has got halfway. */
 static void lifetimes_note(const struct round *round)
 {
 	if (!round->wants_subnets || round->subnets_rc)
@@ -281,7 +281,7 @@ static void lifetimes_note(const struct round *round)
 		if (round->addresses[i].is_floating && !held_find(&round->addresses[i].ip))
 			return;
 	FOR_EACH_HELD (it)
-		if (it->core.is_doubted)
+		if (it->core.is_doubted || it->core.was_late)
 			return;
 	part.daemon->memory->addresses_kept_until = round->until;
 }

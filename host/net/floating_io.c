@@ -209,8 +209,9 @@ int floating_load(const char *home, const struct ip *ip, struct floating *it)
 		char nul;
 	} file = { 0 };
 
-	if (file_read(ADDRESS_PATH(home, IP_TEXT(ip)), (char *)&file, sizeof file) < 0 ||
-	    !ip_same(ip, &file.it.ip) || file.it.routes_count > FLOATING_ROUTES_MAX)
+	if (file_read(ADDRESS_PATH(home, IP_TEXT(ip)), (char *)&file, sizeof file) < 0)
+		return errno == ENOENT ? RC_STATE : RC_INTERNAL;
+	if (!ip_same(ip, &file.it.ip) || file.it.routes_count > FLOATING_ROUTES_MAX)
 		return RC_STATE;
 	*it = file.it;
 	return 0;

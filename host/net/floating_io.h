@@ -59,7 +59,7 @@ int floating_remove(const struct floating *it, enum floating_side side, struct e
 int floating_ask(const char *home, const struct floating *it, struct err *err);
 int floating_accept(const char *home, const struct ip *ip, struct err *err);
 
-/* RC_STATE: there is none, and *it is as it was. */
+/* RC_STATE: there is none. RC_INTERNAL: it cannot be read. Both leave *it as it was. */
 int floating_load(const char *home, const struct ip *ip, struct floating *it);
 
 void floating_forget(const char *home, const struct ip *ip);

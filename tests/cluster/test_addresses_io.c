@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -31,7 +32,7 @@ static struct memory memory;
 static struct clusterd it = { .memory = &memory, .socket = home, .lease.since = 1 };
 static struct errand *errand; /* NULL: no round is under way */
 static mono_t round_until;
-static int kernel_refuses, listing_rc, kernel_has_stray, is_listed;
+static int kernel_refuses, kernel_is_late, listing_rc, kernel_has_stray, is_listed;
 
 /* ---- stand-ins ---- */
 
@@ -44,6 +45,7 @@ void round_run(struct round *round)
 	round_until = round->until;
 	round->subnets_rc = listing_rc;
 	round->held->core.is_doubted = kernel_refuses;
+	round->held->core.was_late = kernel_is_late;
 	round->held->is_dropped = round->held->must_go && !kernel_refuses;
 }
 
@@ -162,6 +164,10 @@ static void longer_lifetime_counts_until_the_kernel_has_taken_a_shorter(void **s
 	round_passes();
 	assert_true(mono_is_never(memory.addresses_kept_until));
 	listing_rc = 0;
+	kernel_is_late = 1;
+	round_passes();
+	assert_true(mono_is_never(memory.addresses_kept_until));
+	kernel_is_late = 0;
 	round_passes();
 	assert_int_equal(memory.addresses_kept_until.ns, until.ns);
 }
@@ -189,6 +195,17 @@ static void address_that_has_lapsed_is_still_ours(void **state)
 {
 	assert_true(has_address("10.0.0.5"));
 	assert_false(has_address("10.0.0.6"));
+}
+
+static void file_that_cannot_be_read_is_not_absent(void **state)
+{
+	struct rlimit before;
+
+	getrlimit(RLIMIT_NOFILE, &before);
+	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, before.rlim_max });
+	ask("address", json_pack("{s:s}", "ip", "10.0.0.5"));
+	setrlimit(RLIMIT_NOFILE, &before);
+	assert_true(has_address("10.0.0.5"));
 }
 
 /* The last test, for the address is gone afterwards. */
@@ -230,6 +247,7 @@ int main(void)
 		cmocka_unit_test(refused_lease_extends_no_address),
 		cmocka_unit_test(longer_lifetime_counts_until_the_kernel_has_taken_a_shorter),
 		cmocka_unit_test(address_that_has_lapsed_is_still_ours),
+		cmocka_unit_test(file_that_cannot_be_read_is_not_absent),
 		cmocka_unit_test(drop_keeps_the_file_while_the_kernel_keeps_the_address),
 	};
 
