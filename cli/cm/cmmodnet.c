@@ -12,11 +12,14 @@
 #include "cli/common/options.h"
 #include "cli/common/output.h"
 #include "cluster/client/clusterd_client_io.h"
+#include "cluster/client/keepers_io.h"
 #include "failover/client/added_io.h"
 #include "failover/client/address_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/client/keeper_io.h"
 #include "host/clock.h"
+#include "host/cluster_file.h"
+#include "host/file.h"
 
 enum {
 	LOOK_MS = 20,
@@ -155,6 +158,38 @@ static int order_read(const char *package, struct keeper_order *order, struct er
 	return rc;
 }
 
+static int is_named_by(const char *name, const char *ip)
+{
+	static struct package package;
+	static char text[PACKAGE_TEXT_MAX];
+	char path[PATH_MAX];
+	struct err ignored;
+	const ssize_t bytes = file_read(cluster_file_package_path(path, name, "conf"), text,
+					sizeof text);
+
+	return bytes > 0 && package_read(&package, "", text, (size_t)bytes, &ignored) == 0 &&
+	       package_has_address(&package, ip);
+}
+
+/* A package takes its address also while this node is silent. Where it runs, its stop removes the address. */
+static int owner_check(const char *ip, struct err *err)
+{
+	json_t *names = keepers_files("conf", err);
+	int rc = names ? 0 : err->rc;
+
+	for (size_t i = 0; rc == 0 && i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		struct keeper_order order;
+
+		if (is_named_by(name, ip) &&
+		    (keeper_order_read(name, &order) || order.wanted == COPY_HALTED))
+			rc = err_set(err, RC_CONFIG, "start that package here, or take another",
+				     "address %s: belongs to package %s", ip, name);
+	}
+	json_decref(names);
+	return rc;
+}
+
 /* The script of a package that was started by hand has no lease to rest on. An address that is here already keeps its owner. */
 static int add(const struct resource *address, struct err *err)
 {
@@ -174,7 +209,7 @@ static int add(const struct resource *address, struct err *err)
 	if (rc == 0 && address_lock(address, err))
 		return err->rc;
 	is_new = address_check(address, err) == RC_STATE;
-	if (is_new ? added_forget(address->name, err) : err->rc)
+	if (is_new ? owner_check(address->name, err) || added_forget(address->name, err) : err->rc)
 		return err->rc;
 	if (rc == RC_STATE)
 		return address_validate(address, err) ?: add_alone(address, is_new, err);

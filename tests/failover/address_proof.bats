@@ -100,6 +100,19 @@ ip=10.13.1.50
 	lacks b $ip
 }
 
+@test "cmmodnet adds the address of a package only where that runs" {
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add web --node a --address $ip
+	on a cmmodnet -a -i $ip 10.13.1.0
+	on a holdfast package stop web
+	for node in a b; do
+		run -1 on $node cmmodnet -a -i $ip 10.13.1.0
+		[[ $output == *"belongs to package web"* ]]
+		lacks $node $ip
+	done
+	on b cmmodnet -a -i 10.13.1.51 10.13.1.0
+}
+
 @test "of two that add an address at once, the later one gives it up" {
 	local home=$NODES/b/run/clusterd.sock late
 	cluster 2 --set 'MEMBER_TIMEOUT 3s'
