@@ -119,6 +119,24 @@ static inline int64_t timing_rewrite_ms(uint32_t member_ms)
 	return 10 * (int64_t)member_ms;
 }
 
+enum {
+	TIMING_DISK_IO_MIN_MS = 2000,
+	TIMING_DISK_LEASE_TIMEOUTS = 5, /* the lease of lockd on its disks lasts so many of these */
+};
+
+/* The I/O timeout of lockd. No takeover waits for it, so a fast cluster does not shorten it. */
+static inline uint32_t timing_disk_io_ms(uint32_t member_ms)
+{
+	return member_ms > TIMING_DISK_IO_MIN_MS ? member_ms : TIMING_DISK_IO_MIN_MS;
+}
+
+/* A member that says for so long that it writes to the lock disk, and is not seen there, has a twin of it.
+ * One that has only lost the disk says so before: its last write takes one timeout, its lease ends, and two are to spare. */
+static inline int64_t timing_twin_ms(uint32_t member_ms)
+{
+	return (1 + TIMING_DISK_LEASE_TIMEOUTS + 2) * (int64_t)timing_disk_io_ms(member_ms);
+}
+
 /* A node that starts, or wakes late, listens so long before it concludes anything from silence. */
 static inline uint32_t timing_listen_ms(uint32_t member_ms)
 {

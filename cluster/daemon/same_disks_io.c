@@ -4,8 +4,6 @@
  */
 #include "cluster/daemon/same_disks_io.h"
 
-#include <sys/param.h>
-
 #include "base/timing_cluster.h"
 #include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
@@ -71,9 +69,7 @@ void same_disks_heard(struct clusterd *daemon, unsigned from, uint64_t token, ui
 
 void same_disks_look(struct clusterd *daemon)
 {
-	/* A lockd that has lost its disks says so when its lease on them ends, after five timeouts. */
-	enum { TIMEOUTS = 8, TIMEOUT_LEAST_MS = 2000 };
-	const int64_t timeout_ms = MAX(daemon->conf->member_ms, TIMEOUT_LEAST_MS);
+	const uint32_t member_ms = daemon->conf->member_ms;
 	const nodes_t unseen = daemon->view->members & ~daemon->node.on_disk &
 			       ~node_bit(daemon->self);
 	const nodes_t before = daemon->memory->unseen_writers;
@@ -89,9 +85,9 @@ void same_disks_look(struct clusterd *daemon)
 		const int asks = disks.are_written && daemon->lease.since &&
 				 nodes_have(unseen & ~writers, n);
 
-		if (!asks || mono_diff_ms(it->last, clock_now()) > timeout_ms)
+		if (!asks || mono_diff_ms(it->last, clock_now()) > timing_disk_io_ms(member_ms))
 			*it = (struct unseen){ 0 };
-		if (mono_diff_ms(it->first, it->last) >= TIMEOUTS * timeout_ms)
+		if (mono_diff_ms(it->first, it->last) >= timing_twin_ms(member_ms))
 			writers |= node_bit(n);
 		else if (asks)
 			packet_disks_send(daemon, n, disks.look_token, 0);

@@ -57,15 +57,14 @@ static int file_load(struct cluster_file **file, struct err *err)
 
 enum { INTERVAL_MOST_MS = 500 }; /* a lock that is handed over waits for about one interval */
 
-/* No takeover waits for the times of the disks. So a fast cluster does not shorten them. */
 static void times_take(struct lockd_options *options, const struct cluster_conf *conf)
 {
-	const uint32_t io_ms = MAX(conf->member_ms, LOCKD_IO_TIMEOUT_MS);
+	const uint32_t io_ms = timing_disk_io_ms(conf->member_ms);
 
 	options->interval_ms = MIN(timing_beat_ms(conf->member_ms), INTERVAL_MOST_MS);
 	options->io_timeout_ms = io_ms;
 	options->member_timeout_ms = io_ms * LOCKD_MEMBER_TIMEOUT_MS / LOCKD_IO_TIMEOUT_MS;
-	options->lease_ms = io_ms * (LOCKD_LEASE_MS / LOCKD_IO_TIMEOUT_MS);
+	options->lease_ms = io_ms * TIMING_DISK_LEASE_TIMEOUTS;
 	options->drain_ms = conf->drain_ms;
 	options->drift_ppm = conf->drift_ppm;
 	options->watchdog = conf->watchdog_ms != 0;
