@@ -290,7 +290,9 @@ static void progress_take(const json_t *line)
 		err_set(&hold.why, RC_BUSY, NULL, "lock %s: its disks are being taken", name);
 	else if (!member_is(line, "progress", "lease"))
 		err_set(&hold.why, RC_BUSY, "see holdfast status", "lock %s: %s", name,
-			text[0] ? text : "the lock disks do not answer");
+			text[0]				      ? text
+			: member_is(line, "progress", "disk") ? "the lock disks do not answer"
+							      : "lockd is not ready for it");
 	if (!member_is(line, "progress", "end") || hold.wish == WISH_RELEASE ||
 	    hold.wish == WISH_REVOKE)
 		return;

@@ -14,7 +14,7 @@
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 
-enum { WORDS_MAX = 64, READY_FIRST_MS = 10, READY_MAX_MS = 1000 };
+enum { WORDS_MAX = 64, READY_FIRST_MS = 10, READY_MAX_MS = 1000, READY_TELL_MS = 2000 };
 
 struct command_line {
 	struct launch launch;
@@ -222,6 +222,7 @@ static int service_check(const struct keeper *keeper, const struct resource *res
 static int ready_await(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
+	mono_t tell_at = mono_add_ms(clock_now(), READY_TELL_MS);
 	struct command_line line;
 
 	command_read(&line, resource->service.ready, resource->service.user);
@@ -233,6 +234,11 @@ static int ready_await(const struct keeper *keeper, const struct resource *resou
 			return RC_STATE;
 		if (status == 0)
 			return 0;
+		if (mono_reached(clock_now(), tell_at)) {
+			keeper_say("service %s: runs, but its service_ready_cmd still fails",
+				   resource->name);
+			tell_at = MONO_NEVER;
+		}
 		clock_sleep_until(mono_add_ms(clock_now(), ms));
 	}
 }

@@ -93,6 +93,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	rm "$NODES/ready"
 	on a pkill -xf 'sleep 3611'
 	eventually says 1 'package slow: it restarts a resource on a' on b holdfast status
+	eventually grep 'service_ready_cmd still fails' "$NODES/a/state/packages/slow.log"
 	touch "$NODES/ready"
 	is_back() { [[ $(on b holdfast status) == *'it had a restart on a'* ]]; }
 	eventually is_back
