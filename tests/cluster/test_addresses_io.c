@@ -147,6 +147,14 @@ static void refused_lease_extends_no_address(void **state)
 	assert_int_equal(round_until.ns, until.ns);
 }
 
+static void no_address_outlasts_a_lease_that_was_given_up(void **state)
+{
+	it.lease.since = 0;
+	lease_comes(mono_add_ms(clock_now(), 3000), 0);
+	it.lease.since = 1;
+	assert_int_equal(round_until.ns, 0);
+}
+
 static void longer_lifetime_counts_until_the_kernel_has_taken_a_shorter(void **state)
 {
 	const mono_t until = mono_add_ms(clock_now(), 3000);
@@ -245,6 +253,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(refused_lease_extends_no_address),
+		cmocka_unit_test(no_address_outlasts_a_lease_that_was_given_up),
 		cmocka_unit_test(longer_lifetime_counts_until_the_kernel_has_taken_a_shorter),
 		cmocka_unit_test(address_that_has_lapsed_is_still_ours),
 		cmocka_unit_test(file_that_cannot_be_read_is_not_absent),

@@ -57,6 +57,20 @@ static void it_never_lapses_and_never_outlives_its_proof(void **state)
 	}
 }
 
+/* When the lifetime has begun is only known roughly, so the next step does not wait for a gain. */
+static void a_late_renewal_is_made_again_at_once(void **state)
+{
+	(void)state;
+	for (int is_late = 0; is_late < 2; is_late++) {
+		struct address_core core = { 0 };
+
+		address_core_step(&core, at(0), at(3000));
+		address_core_answered(&core, TIMING_ADDRESS_CALL_MS + is_late);
+		assert_int_equal(address_core_step(&core, at(100), at(3100)).lifetime_s > 0,
+				 is_late);
+	}
+}
+
 static void a_frozen_node_keeps_it_until_its_policy_changes(void **state)
 {
 	struct address_core core = { 0 };
@@ -97,6 +111,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_never_lapses_and_never_outlives_its_proof),
+		cmocka_unit_test(a_late_renewal_is_made_again_at_once),
 		cmocka_unit_test(a_frozen_node_keeps_it_until_its_policy_changes),
 		cmocka_unit_test(it_is_announced_when_it_comes_and_only_while_it_is_here),
 	};

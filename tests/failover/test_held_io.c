@@ -127,6 +127,31 @@ static void an_address_that_stays_is_not_dropped(void **state)
 	assert_true(held.is_dropped);
 }
 
+/* S5 */
+static void a_removal_that_fails_at_the_end_of_the_lease_is_made_again(void **state)
+{
+	struct held held = { 0 };
+	struct round round = { .until = now, .held = &held, .count = 1 };
+
+	(void)state;
+	is_in_kernel = 1;
+	removal_rc = RC_INTERNAL;
+	round_run(&round);
+	removal_rc = 0;
+	round_run(&round);
+	assert_false(is_in_kernel);
+}
+
+static void an_address_behind_one_that_goes_has_its_own_interface(void **state)
+{
+	struct held held[2] = { { .must_go = 1 } };
+	struct round round = { .until = mono_add_ms(now, 3000), .held = held, .count = 2 };
+
+	(void)state;
+	round_run(&round);
+	assert_int_equal(held[1].lan.device, 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -134,6 +159,8 @@ int main(void)
 		cmocka_unit_test(a_late_renewal_is_made_good),
 		cmocka_unit_test(a_late_renewal_stays_under_a_newer_lease),
 		cmocka_unit_test(an_address_that_stays_is_not_dropped),
+		cmocka_unit_test(a_removal_that_fails_at_the_end_of_the_lease_is_made_again),
+		cmocka_unit_test(an_address_behind_one_that_goes_has_its_own_interface),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
