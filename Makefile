@@ -575,7 +575,7 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -t $(STAGE)$(BINDIR) $(B)/bin/holdfast
 	$(Q)$(foreach l,$(CM_LINKS),ln -s holdfast $(STAGE)$(BINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-users $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
-	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-keeper failover/daemon/handover.sh
+	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-keeper failover/daemon/handover.sh lockd/daemon/crashed.sh
 	$(Q)cp -RP --preserve=mode $(COMPAT) $(STAGE)$(LIBEXECDIR)/holdfast
 	$(Q)sed -i '/^SGSBIN=/s|/usr/bin|$(BINDIR)|' $(STAGE)$(LIBEXECDIR)/holdfast/compat/cmcluster.conf
 	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd $(B)/bin/packaged

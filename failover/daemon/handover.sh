@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # handover.sh - halt this node and wait for that. Callers: the stop of holdfast-handover.service at a shutdown, and
-# that of clusterd.service. The second gives "stop" and the command line of clusterd.
+# with the argument "stop" that of clusterd.service.
 #
 # The halt needs all daemons. But a shutdown cuts a restart short, and systemd restarts no daemon that crashes during one.
 # Nor does it start one while the stop of clusterd.service, which is ordered after them, is under way.
@@ -10,7 +10,6 @@
 set -u
 
 caller=${1:-shutdown}
-[ $# = 0 ] || shift
 socket=/run/holdfast/clusterd.sock
 daemons='watchdogd lockd packaged'
 # Packages have timeouts of their own. This one counts only while a daemon fails to start.
@@ -18,9 +17,11 @@ seconds_left=300
 
 runs() { [ "$(systemctl show --value --property=MainPID "$1")" != 0 ]; }
 
+is_to_stop() { systemctl list-jobs --no-legend "$1.service" | grep -q ' stop '; }
+
 # revive DAEMON: its stop in the queue forbids a start. So that is done out of turn, and queued again behind this script.
 revive() {
-	systemctl stop --job-mode=ignore-dependencies "$1"
+	! is_to_stop "$1" || systemctl stop --job-mode=ignore-dependencies "$1"
 	systemctl start --job-mode=ignore-dependencies "$1"
 	status=$?
 	# Only a shutdown is certain to go on. The stop of a unit may time out, or become a restart.
@@ -37,13 +38,6 @@ clusterd_find() {
 	[ -n "$pids" ]
 }
 
-# clusterd_run COMMAND...: a unit that is stopping cannot be started. This script has its sandbox, so a child will do.
-# SIGTERM is to wait until clusterd has taken on the lease.
-clusterd_run() {
-	env --block-signal=TERM "$@" &
-	until clusterd_find || ! kill -0 $! 2>/dev/null; do sleep 0.01; done
-}
-
 # For a second. After a crash the next clusterd has only MEMBER_TIMEOUT.
 # shellcheck disable=SC2086 # a list
 clusterd_halt() {
@@ -57,7 +51,7 @@ clusterd_halt() {
 if [ "$caller" = stop ]; then
 	# systemd also calls this after an end in order, and before a restart. Most halts take less than the first second.
 	[ -n "${MAINPID:-}" ] || exit 0
-	systemctl list-jobs --no-legend clusterd.service | grep -q ' stop ' || exit 0
+	is_to_stop clusterd || exit 0
 	! clusterd_find || clusterd_halt
 else
 	[ "$(systemctl is-system-running)" = stopping ] || exit 0
@@ -65,9 +59,9 @@ fi
 while [ -S $socket ]; do
 	has_failed=0 needed=
 	if ! clusterd_find; then
-		[ -S $socket ] || break
-		has_failed=1
-		if [ "$caller" = stop ]; then clusterd_run "$@"; else revive clusterd || seconds_left=0; fi
+		# A unit that is stopping cannot be started. crashed.sh runs next.
+		if [ ! -S $socket ] || [ "$caller" = stop ]; then break; fi
+		revive clusterd || seconds_left=0
 	fi
 	for daemon in $daemons; do
 		if ! runs "$daemon"; then

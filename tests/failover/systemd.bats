@@ -146,19 +146,51 @@ drop_in() {
 	run ! has_said 'reset by'
 }
 
+has_no_jobs() { [ -z "$(on a systemctl list-jobs --no-legend)" ]; }
+
 @test "a stop of clusterd hands over, though clusterd crashes twice meanwhile" {
 	drop_in front 'ExecStop=/usr/bin/pkill -KILL -x clusterd' 'ExecStop=/bin/sleep 12'
-	drop_in back 'ExecStop=/bin/sh -c "grep -h NoNewPrivs /proc/$$(pgrep -x clusterd)/status >/run/heir; pkill -KILL -x clusterd"'
-	on a timeout 60 systemctl stop clusterd
+	drop_in back 'ExecStop=/usr/bin/pkill -KILL -x clusterd'
+	run -1 on a timeout 60 systemctl stop clusterd
+	[[ $output == *canceled* ]]
 	runs_on b db
+	has_stopped() { [ "$(on a systemctl is-active clusterd)" = inactive ]; }
+	eventually has_stopped
 	run ! has_said 'reset by'
-	on a grep -w 1 /run/heir
-	run ! on a pgrep -x clusterd
 	on a rm /run/systemd/system/{front,back}.service.d/test.conf
 	on a systemctl daemon-reload
 	on a systemctl start clusterd
 	whole a b
 	traced b 'stop front a,stop back a,start back b,start front b'
+}
+
+# comes_back DAEMON: on a, after a crash
+comes_back() {
+	local old
+	old=$(on a pgrep -ox "$1")
+	on a kill -KILL "$old"
+	is_new() { [ "$(on a systemctl is-active "$1")" = active ] && ! on a kill -0 "$old"; }
+	eventually is_new "$1"
+}
+
+@test "a daemon that crashes is restarted while a unit behind it stops, also if it is to stop next" {
+	printf '%s\n' '[Unit]' 'After=lockd.service clusterd.service' '[Service]' Type=oneshot RemainAfterExit=yes TimeoutStopSec=infinity \
+		'ExecStop=/bin/sh -c "until rm /run/go 2>/dev/null; do sleep 0.1; done"' | on a install -m644 /dev/stdin /run/systemd/system/behind.service
+	on a systemctl daemon-reload
+	on a systemctl start behind
+	on a systemctl stop --no-block behind
+	comes_back clusterd
+	comes_back lockd
+	on a systemctl stop --no-block clusterd
+	comes_back clusterd
+	whole a b
+	traced a ''
+	on a touch /run/go
+	runs_on b db
+	eventually has_no_jobs
+	on a systemctl start clusterd
+	whole a b
+	run ! has_said 'reset by'
 }
 
 @test "a reboot hands over in the order of the package, though daemons are down, crash, and time out" {
