@@ -158,7 +158,7 @@ static int order_read(const char *package, struct keeper_order *order, struct er
 	return rc;
 }
 
-static int is_named_by(const char *name, const char *ip)
+static int named_check(const char *name, const char *ip, struct err *err)
 {
 	static struct package package;
 	static char text[PACKAGE_TEXT_MAX];
@@ -167,36 +167,42 @@ static int is_named_by(const char *name, const char *ip)
 	const ssize_t bytes = file_read(cluster_file_package_path(path, name, "conf"), text,
 					sizeof text);
 
-	return bytes > 0 && package_read(&package, "", text, (size_t)bytes, &ignored) == 0 &&
-	       package_has_address(&package, ip);
+	if (bytes < 0 && errno != ENOENT)
+		return err_set(err, RC_INTERNAL, "mend that file", "%.200s: %s", path,
+			       strerror(errno));
+	if (bytes > 0 && package_read(&package, "", text, (size_t)bytes, &ignored) == 0 &&
+	    package_has_address(&package, ip))
+		return err_set(err, RC_CONFIG, "it comes with the next start of that package",
+			       "address %s: belongs to package %s", ip, name);
+	return 0;
 }
 
-/* A package takes its address also while this node is silent. Where it runs, its stop removes the address. */
-static int owner_check(const char *ip, struct err *err)
+/* A package takes its address also while this node is silent. What its own script adds ends with it. */
+static int owner_check(const char *ip, const char *caller, struct err *err)
 {
 	json_t *names = keepers_files("conf", err);
 	int rc = names ? 0 : err->rc;
 
 	for (size_t i = 0; rc == 0 && i < json_array_size(names); i++) {
 		const char *name = json_string_value(json_array_get(names, i));
-		struct keeper_order order;
 
-		if (is_named_by(name, ip) &&
-		    (keeper_order_read(name, &order) || order.wanted == COPY_HALTED))
-			rc = err_set(err, RC_CONFIG, "start that package here, or take another",
-				     "address %s: belongs to package %s", ip, name);
+		if (strcmp(name, caller) != 0)
+			rc = named_check(name, ip, err);
 	}
 	json_decref(names);
 	return rc;
 }
 
-/* The script of a package that was started by hand has no lease to rest on. An address that is here already keeps its owner. */
+/* The script of a package that was started by hand has no lease to rest on. 
+ * S5: an address that is here already keeps its owner, and the life on which the takeover of that owner counts. */
 static int add(const struct resource *address, struct err *err)
 {
 	const char *package = getenv("SG_PACKAGE_NAME");
 	struct keeper_order order;
 	const int rc = package ? order_read(package, &order, err) : RC_STATE;
 	const int asks_others = rc == 0 && may_have_copies(package);
+	const enum address_life life = rc == 0 && order.is_by_hand ? ADDRESS_LASTING
+								   : ADDRESS_LEASED;
 	int is_new;
 
 	if (rc && rc != RC_STATE)
@@ -209,7 +215,10 @@ static int add(const struct resource *address, struct err *err)
 	if (rc == 0 && address_lock(address, err))
 		return err->rc;
 	is_new = address_check(address, err) == RC_STATE;
-	if (is_new ? owner_check(address->name, err) || added_forget(address->name, err) : err->rc)
+	if (is_new && (owner_check(address->name, rc == 0 ? package : "", err) ||
+		       added_forget(address->name, err)))
+		return err->rc;
+	if (!is_new && (err->rc || address_life_check(address, life, err)))
 		return err->rc;
 	if (rc == RC_STATE)
 		return address_validate(address, err) ?: add_alone(address, is_new, err);
@@ -217,7 +226,7 @@ static int add(const struct resource *address, struct err *err)
 		return err->rc;
 	if (asks_others)
 		return add_alone(address, is_new, err);
-	return address_start(address, order.is_by_hand ? ADDRESS_LASTING : ADDRESS_LEASED, err);
+	return address_start(address, life, err);
 }
 
 static int act(const char *arg, const char **result, struct err *err)

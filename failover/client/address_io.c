@@ -410,6 +410,20 @@ int address_start(const struct resource *resource, enum address_life life, struc
 	return rc;
 }
 
+int address_life_check(const struct resource *resource, enum address_life life, struct err *err)
+{
+	struct sight sight;
+
+	if (look(resource, &sight, err))
+		return err->rc;
+	if (life == ADDRESS_LASTING ? sight.is_listed : sight.device && !sight.is_listed)
+		return err_set(err, RC_BUSY, "take another, or remove it first",
+			       "address %s: is here already, and %s", resource->name,
+			       sight.is_listed ? "rests on the lease of this node"
+					       : "was detached or started by hand");
+	return 0;
+}
+
 int address_check(const struct resource *resource, struct err *err)
 {
 	struct sight sight;

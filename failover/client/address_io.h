@@ -26,6 +26,9 @@ int address_lock(const struct resource *resource, struct err *err);
 /* One that is here already only changes its life. RC_BUSY: another machine has it. */
 int address_start(const struct resource *resource, enum address_life life, struct err *err);
 
+/* RC_BUSY: it is here with the other life. */
+int address_life_check(const struct resource *resource, enum address_life life, struct err *err);
+
 /* Ask another node. RC_BUSY: it has the address. RC_STATE: no answer. A clusterd of an earlier version cannot tell: 0. */
 int address_member_check(const char *member, const char *ip, int64_t timeout_ms, struct err *err);
 

@@ -32,7 +32,7 @@ static struct memory memory;
 static struct clusterd it = { .memory = &memory, .socket = home, .lease.since = 1 };
 static struct errand *errand; /* NULL: no round is under way */
 static mono_t round_until;
-static int kernel_refuses, kernel_is_late, listing_rc, kernel_has_stray, is_listed;
+static int kernel_refuses, kernel_is_late, listing_rc, kernel_has_stray, is_listed, is_attached = 1;
 
 /* ---- stand-ins ---- */
 
@@ -77,7 +77,7 @@ void lease_detach(struct clusterd *daemon, const char *name)
 }
 int lease_is_attached(const struct clusterd *daemon, const char *name)
 {
-	return 1;
+	return is_attached;
 }
 void node_has_addresses(struct clusterd *daemon, int has_addresses)
 {
@@ -216,7 +216,7 @@ static void file_that_cannot_be_read_is_not_absent(void **state)
 	assert_true(has_address("10.0.0.5"));
 }
 
-/* The last test, for the address is gone afterwards. */
+/* The address is gone afterwards. */
 static void drop_keeps_the_file_while_the_kernel_keeps_the_address(void **state)
 {
 	struct floating loaded;
@@ -229,14 +229,28 @@ static void drop_keeps_the_file_while_the_kernel_keeps_the_address(void **state)
 	assert_int_equal(floating_load(home, &address.ip, &loaded), RC_STATE);
 }
 
-static int setup(void **state)
+static int begin_with_file(void)
 {
 	struct err err;
 
+	return floating_ask(home, &address, &err) || floating_accept(home, &address.ip, &err) ||
+	       addresses_part.begin(&it, &err);
+}
+
+static void file_from_before_a_halt_is_removed(void **state)
+{
+	struct floating loaded;
+
+	is_attached = 0;
+	assert_int_equal(begin_with_file(), 0);
+	assert_int_equal(floating_load(home, &address.ip, &loaded), RC_STATE);
+}
+
+static int setup(void **state)
+{
 	snprintf(home, sizeof home, "%s/socket", mkdtemp(folder));
 	ip_read(&address.ip, "10.0.0.5");
-	return floating_ask(home, &address, &err) || floating_accept(home, &address.ip, &err) ||
-	       uv_loop_init(&it.loop) || addresses_part.begin(&it, &err);
+	return uv_loop_init(&it.loop) || begin_with_file();
 }
 
 static int teardown(void **state)
@@ -258,6 +272,7 @@ int main(void)
 		cmocka_unit_test(address_that_has_lapsed_is_still_ours),
 		cmocka_unit_test(file_that_cannot_be_read_is_not_absent),
 		cmocka_unit_test(drop_keeps_the_file_while_the_kernel_keeps_the_address),
+		cmocka_unit_test(file_from_before_a_halt_is_removed),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -100,17 +100,36 @@ ip=10.13.1.50
 	lacks b $ip
 }
 
-@test "cmmodnet adds the address of a package only where that runs" {
+@test "cmmodnet adds the address of a package only for a script of that package" {
 	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add web --node a --address $ip
 	on a cmmodnet -a -i $ip 10.13.1.0
+	# The copy that runs knows nothing of the new one, and would leave it behind.
+	on a holdfast package add web --replace --node a --address $ip --address 10.13.1.52
+	run -1 on a cmmodnet -a -i 10.13.1.52 10.13.1.0
+	on a env SG_PACKAGE_NAME=web cmmodnet -a -i 10.13.1.52 10.13.1.0
 	on a holdfast package stop web
+	lacks a 10.13.1.52
 	for node in a b; do
 		run -1 on $node cmmodnet -a -i $ip 10.13.1.0
 		[[ $output == *"belongs to package web"* ]]
 		lacks $node $ip
 	done
 	on b cmmodnet -a -i 10.13.1.51 10.13.1.0
+}
+
+@test "S5: cmmodnet changes the life of no address that is here already" {
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add web --node a --address $ip
+	on a holdfast package add hand --node a --set auto_run=no -- sleep 900
+	on a "$HOLDFAST_BUILD/tests/keeper_ask" start hand running by_hand=1 <"$NODES/a/state/packages/hand.conf"
+	on a "$HOLDFAST_BUILD/tests/keeper_ask" await hand 'running*'
+	run -1 on a env SG_PACKAGE_NAME=hand cmmodnet -a -i $ip 10.13.1.0
+	[[ $output == *'rests on the lease'* ]]
+	has a $ip 'valid_lft [0-9]'
+	for _ in 1 2; do on a env SG_PACKAGE_NAME=hand cmmodnet -a -i 10.13.1.51 10.13.1.0; done
+	run -1 on a cmmodnet -a -i 10.13.1.51 10.13.1.0
+	has a 10.13.1.51 'valid_lft forever'
 }
 
 @test "of two that add an address at once, the later one gives it up" {
