@@ -77,9 +77,13 @@ static const char *unproven_find(const json_t *status)
 
 static int others_check(const json_t *status, const char *ip, struct err *err)
 {
-	const json_t *member;
+	const json_t *member, *self = member_named(status, "nodes", member_text(status, "name"));
 	size_t i;
 
+	if (member_is_true(status, "quorate") && !member_is_true(self, "replica"))
+		return err_set(
+			err, RC_STATE, "see holdfast status",
+			"this node lacks the log, and a package may have been given the address");
 	if (unproven_find(status))
 		return err_set(err, RC_STATE, "see holdfast status",
 			       "%s is lost, and may still have the address", unproven_find(status));
@@ -133,6 +137,15 @@ static int may_have_copies(const char *name)
 	return !is_read || started.type != PACKAGE_FAILOVER;
 }
 
+/* Its folder outlasts its copy, and nobody would remove an address then. */
+static int has_ended(const char *package, const struct keeper_order *order)
+{
+	struct keeper_report report;
+
+	return order->wanted == COPY_HALTED ||
+	       (keeper_read(package, &report, NULL) == 0 && report.state == COPY_HALTED);
+}
+
 /* S5: the cluster must not adopt an address without a lifetime. So a start by hand is marked before the order can change.
  * RC_STATE: the package is not here. */
 static int order_read(const char *package, struct keeper_order *order, struct err *err)
@@ -145,6 +158,9 @@ static int order_read(const char *package, struct keeper_order *order, struct er
 			     "package %s: its order cannot be read, so its former node may still "
 			     "have the address",
 			     package);
+	else if (rc == 0 && has_ended(package, order))
+		rc = err_set(err, RC_CONFIG, "start it first, or unset SG_PACKAGE_NAME",
+			     "package %s: halts or is halted here, and takes no address", package);
 	else if (rc == 0 && order->is_by_hand && may_have_copies(package))
 		rc = err_set(err, RC_CONFIG,
 			     "give it back first, or put the address into a failover package",

@@ -110,6 +110,7 @@ ip=10.13.1.50
 	on a env SG_PACKAGE_NAME=web cmmodnet -a -i 10.13.1.52 10.13.1.0
 	on a holdfast package stop web
 	lacks a 10.13.1.52
+	run -1 on a env SG_PACKAGE_NAME=web cmmodnet -a -i $ip 10.13.1.0
 	for node in a b; do
 		run -1 on $node cmmodnet -a -i $ip 10.13.1.0
 		[[ $output == *"belongs to package web"* ]]
@@ -130,6 +131,32 @@ ip=10.13.1.50
 	for _ in 1 2; do on a env SG_PACKAGE_NAME=hand cmmodnet -a -i 10.13.1.51 10.13.1.0; done
 	run -1 on a cmmodnet -a -i 10.13.1.51 10.13.1.0
 	has a 10.13.1.51 'valid_lft forever'
+}
+
+@test "S5: cmmodnet adds nothing for a copy by hand that has stopped" {
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add web --address $ip
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y web </dev/null
+	on a holdfast package give-back --stop web
+	run -1 on a env SG_PACKAGE_NAME=web cmmodnet -a -i $ip 10.13.1.0
+	[[ $output == *'is halted here'* ]]
+	lacks a $ip
+}
+
+@test "cmmodnet adds nothing on a node that has missed changes of packages" {
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	on b cmhaltnode -f
+	nodes stop b packaged clusterd
+	on b sh -ec 'cd /var/lib; cp -a holdfast /run/kept; mount -t tmpfs -o size=4m small holdfast; cp -a /run/kept/. holdfast; rm holdfast/machine'
+	nodes start b clusterd packaged
+	eventually on b cmrunnode
+	members a b
+	run ! on b dd if=/dev/zero of=/var/lib/holdfast/fill
+	on a holdfast package add web --node a --address $ip --set auto_run=no
+	await b '.quorate and .replicas == ["a"]'
+	run -1 on b cmmodnet -a -i $ip 10.13.1.0
+	[[ $output == *'lacks the log'* ]]
 }
 
 @test "of two that add an address at once, the later one gives it up" {

@@ -417,7 +417,7 @@ few_inodes() {
 	inside env SG_PACKAGE_NAME="$P" cmmodnet -a -i 10.13.1.100 10.13.1.0 2>"$T/said" &
 	ask tell halted proven=1
 	wait $! || true
-	grep 'its former node may still have the address' "$T/said"
+	grep "package $P: halts" "$T/said"
 }
 
 @test "S5: cmmodnet takes an order that cannot be read for no proof" {
