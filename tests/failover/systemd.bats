@@ -146,6 +146,7 @@ drop_in() {
 	run ! has_said 'reset by'
 }
 
+has_stopped() { [ "$(on a systemctl is-active clusterd)" = inactive ]; }
 has_no_jobs() { [ -z "$(on a systemctl list-jobs --no-legend)" ]; }
 
 @test "a stop of clusterd hands over, though clusterd crashes twice meanwhile" {
@@ -154,7 +155,6 @@ has_no_jobs() { [ -z "$(on a systemctl list-jobs --no-legend)" ]; }
 	run -1 on a timeout 60 systemctl stop clusterd
 	[[ $output == *canceled* ]]
 	runs_on b db
-	has_stopped() { [ "$(on a systemctl is-active clusterd)" = inactive ]; }
 	eventually has_stopped
 	run ! has_said 'reset by'
 	on a rm /run/systemd/system/{front,back}.service.d/test.conf
@@ -181,6 +181,8 @@ comes_back() {
 	on a systemctl stop --no-block behind
 	comes_back clusterd
 	comes_back lockd
+	drop_in clusterd 'ExecStartPre=+/bin/sh -c "! mkdir /run/failed-once"'
+	comes_back clusterd
 	on a systemctl stop --no-block clusterd
 	comes_back clusterd
 	whole a b
@@ -191,6 +193,19 @@ comes_back() {
 	on a systemctl start clusterd
 	whole a b
 	run ! has_said 'reset by'
+}
+
+@test "a stop that comes while a crashed clusterd starts again hands over" {
+	drop_in clusterd 'ExecStartPre=+/bin/sh -c "! mkdir /run/starts || exec sleep 900"'
+	on a pkill -KILL -x clusterd
+	eventually on a test -e /run/starts
+	on a systemctl stop clusterd
+	runs_on b db
+	eventually has_stopped
+	run ! has_said 'reset by'
+	on a systemctl start clusterd
+	whole a b
+	traced b 'stop front a,stop back a,start back b,start front b'
 }
 
 @test "a reboot hands over in the order of the package, though daemons are down, crash, and time out" {
