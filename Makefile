@@ -541,7 +541,9 @@ $(UNIT_FILE): watchdog/watchdogd.service.in FORCE
 $(LOCKD_UNIT_FILE): lockd/daemon/lockd.service.in FORCE
 $(FENCE_TEST_UNITS): $(B)/%: cli/fence/%.in FORCE
 
-NODE_UNITS := $(B)/clusterd.service $(B)/packaged.service $(B)/holdfast-handover.service $(B)/holdfast-pre.target
+NODE_UNITS := $(B)/clusterd.service $(B)/packaged.service $(B)/holdfast-handover.service $(B)/holdfast-pre.target \
+	$(B)/holdfast-revive@.service
+$(B)/holdfast-revive@.service: lockd/daemon/holdfast-revive@.service.in FORCE
 $(B)/packaged.service: failover/daemon/packaged.service.in FORCE
 $(B)/holdfast-handover.service: failover/daemon/holdfast-handover.service.in FORCE
 $(B)/clusterd.service: cluster/daemon/clusterd.service.in FORCE
@@ -575,7 +577,7 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -t $(STAGE)$(BINDIR) $(B)/bin/holdfast
 	$(Q)$(foreach l,$(CM_LINKS),ln -s holdfast $(STAGE)$(BINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-users $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
-	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-keeper failover/daemon/handover.sh lockd/daemon/crashed.sh
+	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-keeper failover/daemon/handover.sh lockd/daemon/revive.sh
 	$(Q)cp -RP --preserve=mode $(COMPAT) $(STAGE)$(LIBEXECDIR)/holdfast
 	$(Q)sed -i '/^SGSBIN=/s|/usr/bin|$(BINDIR)|' $(STAGE)$(LIBEXECDIR)/holdfast/compat/cmcluster.conf
 	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd $(B)/bin/packaged

@@ -59,7 +59,7 @@ fi
 while [ -S $socket ]; do
 	has_failed=0 needed=
 	if ! clusterd_find; then
-		# A unit that is stopping cannot be started. crashed.sh runs next.
+		# A unit that is stopping cannot be started. revive.sh waits for that to end.
 		if [ ! -S $socket ] || [ "$caller" = stop ]; then break; fi
 		revive clusterd || seconds_left=0
 	fi

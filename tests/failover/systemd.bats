@@ -152,11 +152,12 @@ has_no_jobs() { [ -z "$(on a systemctl list-jobs --no-legend)" ]; }
 @test "a stop of clusterd hands over, though clusterd crashes twice meanwhile" {
 	drop_in front 'ExecStop=/usr/bin/pkill -KILL -x clusterd' 'ExecStop=/bin/sleep 12'
 	drop_in back 'ExecStop=/usr/bin/pkill -KILL -x clusterd'
-	run -1 on a timeout 60 systemctl stop clusterd
-	[[ $output == *canceled* ]]
+	on a systemctl stop --no-block clusterd
 	runs_on b db
 	eventually has_stopped
 	run ! has_said 'reset by'
+	is_alone() { ! on a systemctl is-active holdfast-revive@clusterd; }
+	eventually is_alone
 	on a rm /run/systemd/system/{front,back}.service.d/test.conf
 	on a systemctl daemon-reload
 	on a systemctl start clusterd

@@ -26,7 +26,6 @@ def files():
     # Without this file each boot is a first one, at which systemd enables every unit.
     return {"/etc/machine-id": "",
             "/usr/libexec/holdfast/handover.sh": (SOURCE / "failover/daemon/handover.sh").read_text(),
-            "/usr/libexec/holdfast/crashed.sh": (SOURCE / "lockd/daemon/crashed.sh").read_text(),
             **{f"{UNITS}/{name}": text for name, text in units.items()}}
 
 
