@@ -608,6 +608,18 @@ int file_system_agent_end(const struct keeper *keeper, const struct resource *re
 	return all_end(keeper, resource, &taken, err);
 }
 
+/* If a bind mount is busy, the agent ends all users of the file system of its source (fuser -m). */
+static int bind_end(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	struct mounted stack[MOUNTED_MAX];
+	struct taken taken = { 0 };
+	const size_t count = taken_look(keeper, resource, &taken, stack);
+
+	/* For one that has no mark. Then the agent goes by the names of open files. */
+	environment_set("OCF_RESKEY_force_unmount", "safe");
+	return taken_find(&taken, stack, count) ? file_system_agent_end(keeper, resource, err) : 0;
+}
+
 int file_system_agent_stop_prepare(const struct keeper *keeper, const struct resource *resource,
 				   struct err *err)
 {
@@ -617,6 +629,8 @@ int file_system_agent_stop_prepare(const struct keeper *keeper, const struct res
 
 	if (!directory)
 		return 0;
+	if (options_bind(package_agent_setting(resource, "Filesystem", "options")))
+		return bind_end(keeper, resource, err);
 	if (taken_read(keeper, resource, &taken))
 		point = taken.number[0] ? taken.point : NULL;
 	else

@@ -832,6 +832,26 @@ mounts_one() {
 	exec {first}<&- {second}<&-
 }
 
+@test "S11: the stop of the agent Filesystem on a bind mount spares the other users of its source" {
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	inside mount --mkdir -t tmpfs base /run/base
+	inside mkdir /run/base/share
+	inside setsid -f env -C /run/base sleep 1091 &>/dev/null
+	eventually pid_of 'sleep 1091'
+	for is_there in 0 1; do
+		[ $is_there = 0 ] || inside mount --bind /run/base/share "/run/$P"
+		start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter '{'device /run/base/share',"directory /run/$P",'fstype none','options bind'}
+		await 'running*'
+		inside setsid -f env -C "/run/$P" sleep 1092 &>/dev/null
+		eventually pid_of 'sleep 1092'
+		halt
+		run ! pid_of 'sleep 1092'
+		run ! inside mountpoint -q "/run/$P"
+		pid_of 'sleep 1091'
+	done
+	inside kill "$(pid_of 'sleep 1091')"
+}
+
 @test "S12: nothing starts while a copy of its journal is there, not by the agent either" {
 	local one other first second data third
 	twins
