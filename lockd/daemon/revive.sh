@@ -61,6 +61,7 @@ is_ready || { was_ready && was_killed; } || exit 0
 while :; do
 	bring_back
 	if [ $is_to_stop = 1 ]; then
+		echo "$unit has crashed while it was to stop; it runs again, and is now stopped in order"
 		systemctl stop --no-block "$unit"
 		is_to_stop=0 stops_left=$((stops_left - 1))
 	fi
