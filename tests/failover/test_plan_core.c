@@ -106,7 +106,7 @@ static void cluster_define(void)
 	fclose(file);
 	if (cluster_conf_read(&conf, "cluster", text, strlen(text), &err))
 		fail_msg("%s", err.text);
-	for (unsigned n = 1; conf.nodes[n].name; n++)
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX && conf.nodes[n].name; n++)
 		world.nodes[n].state = NODE_UP;
 }
 
@@ -210,7 +210,7 @@ static void why_tell(void)
 	char text[PLAN_TEXT_BYTES];
 
 	plan_make(&world, &plan);
-	for (unsigned n = 1; conf.nodes[n].name; n++)
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX && conf.nodes[n].name; n++)
 		fprintf(narrative, "%s %s %s: %s\n", packages[slot].name,
 			plan.targets[slot] >> (n - 1) & 1 ? "on" : "not on", conf.nodes[n].name,
 			plan_say(&world, slot, plan.why[slot][n], text));
@@ -239,7 +239,7 @@ static void copies_tell(void)
 	fputc('=', narrative);
 	for (unsigned i = 0; world.packages[i]; i++) {
 		fprintf(narrative, " %s:", packages[i].name);
-		for (unsigned n = 1; conf.nodes[n].name; n++) {
+		for (unsigned n = 1; n <= CLUSTER_NODES_MAX && conf.nodes[n].name; n++) {
 			enum copy_state state = world.states[i].copies[n].state;
 
 			if (state == COPY_HALTED ||

@@ -730,6 +730,17 @@ static void another_boot_does_not_vouch_for_a_detached_copy(void **state)
 	assert_true(copy->state == COPY_HALTED && !copy->is_unseen);
 }
 
+static void the_last_node_needs_its_proof_too(void **state)
+{
+	(void)state;
+	world.nodes[CLUSTER_NODES_MAX] = (struct plan_node){ .state = NODE_LOST,
+							     .proven = PROVEN_DATA };
+	world.states[0].copies[CLUSTER_NODES_MAX].state = COPY_RUNNING;
+	assert_int_equal(plan_proven(&world, 0), PROVEN_DATA);
+	world.nodes[CLUSTER_NODES_MAX] = (struct plan_node){ 0 };
+	world.states[0].copies[CLUSTER_NODES_MAX].state = COPY_HALTED;
+}
+
 static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **state)
 {
 	const struct plan_node other = world.nodes[B];
@@ -829,6 +840,7 @@ int main(void)
 		cmocka_unit_test_setup(the_loss_of_a_base_excuses_no_leftovers, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
+		cmocka_unit_test_setup(the_last_node_needs_its_proof_too, begin),
 		cmocka_unit_test_setup(nothing_stops_for_a_start_that_must_wait, begin),
 		cmocka_unit_test_setup(a_stop_with_its_own_cause_waits_for_no_start, begin),
 		cmocka_unit_test_setup(a_node_that_joins_is_not_remembered, begin),

@@ -70,6 +70,9 @@ static void an_unknown_agent_waits_unless_the_file_vouches(void **state)
 {
 	(void)state;
 	assert_int_equal(needs(AGENT "ocf:heartbeat:Route"), PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "ocf:heartbeat:VirtualDomain"), PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "ocf:heartbeat:docker"), PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "ocf:heartbeat:LVM-activate"), PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "ocf:acme:pgsql"), PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "ocf:/opt/agent"), PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "lsb:billing"), PROVEN_PROCESSES);
