@@ -300,6 +300,40 @@ static int local_files_check(const struct package *package, const struct package
 	return 0;
 }
 
+/* As far as the file of the package tells. NULL: unknown. */
+static const char *pid_file_of(const struct resource *r)
+{
+	if (r->kind != RESOURCE_AGENT || !r->agent.type || *r->agent.type != 'o')
+		return NULL;
+	for (unsigned s = 0; s < r->settings_count; s++)
+		if (package_setting_is_pid_file(&r->settings[s]) && r->settings[s].value[0] == '/')
+			return r->settings[s].value;
+	/* Most agents name theirs after the instance. */
+	return strcmp(agent_file(r->agent.type), "mysql") == 0 ? "/var/run/mysqld/mysqld.pid"
+							       : NULL;
+}
+
+static const char *run_path(const char *path)
+{
+	return path && strncmp(path, "/var/run/", 9) == 0 ? path + strlen("/var") : path;
+}
+
+/* S12: each agent would take the other's server for its own, and stop it. */
+static int pid_files_pair_check(const struct package *a, const struct package *b, struct err *err)
+{
+	for (unsigned i = 0; i < a->resources_count; i++) {
+		const char *file = run_path(pid_file_of(&a->resources[i]));
+
+		for (unsigned k = 0; file && k < b->resources_count; k++)
+			if (if_same_path(file, run_path(pid_file_of(&b->resources[k]))))
+				return err_set(err, RC_CONFIG,
+					       "give each agent a pid file of its own",
+					       "package %s: %s is a pid file of package %s too",
+					       a->name, file, b->name);
+	}
+	return 0;
+}
+
 int packages_pair_check(const struct package *a, const struct package *b, struct err *err)
 {
 	if (strcmp(a->name, b->name) == 0)
@@ -317,7 +351,7 @@ int packages_pair_check(const struct package *a, const struct package *b, struct
 					       b->name);
 		}
 	}
-	if (nesting_check(a, b, err) || nesting_check(b, a, err))
+	if (nesting_check(a, b, err) || nesting_check(b, a, err) || pid_files_pair_check(a, b, err))
 		return err->rc;
 	return local_files_check(a, b, err) ?: local_files_check(b, a, err);
 }

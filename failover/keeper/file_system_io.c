@@ -608,6 +608,13 @@ int file_system_agent_end(const struct keeper *keeper, const struct resource *re
 	return all_end(keeper, resource, &taken, err);
 }
 
+static int is_careful(const struct resource *resource)
+{
+	const char *force = package_agent_setting(resource, "Filesystem", "force_unmount") ?: "";
+
+	return strcmp(force, "false") == 0 || strcmp(force, "safe") == 0;
+}
+
 /* If a bind mount is busy, the agent ends all users of the file system of its source (fuser -m). */
 static int bind_end(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
@@ -629,7 +636,8 @@ int file_system_agent_stop_prepare(const struct keeper *keeper, const struct res
 
 	if (!directory)
 		return 0;
-	if (options_bind(package_agent_setting(resource, "Filesystem", "options")))
+	if (options_bind(package_agent_setting(resource, "Filesystem", "options")) &&
+	    !is_careful(resource))
 		return bind_end(keeper, resource, err);
 	if (taken_read(keeper, resource, &taken))
 		point = taken.number[0] ? taken.point : NULL;

@@ -848,6 +848,7 @@ mounts_one() {
 		run ! pid_of 'sleep 1092'
 		run ! inside mountpoint -q "/run/$P"
 		pid_of 'sleep 1091'
+		[ $is_there = 1 ] || run ! logged 'sending signal'
 	done
 	inside kill "$(pid_of 'sleep 1091')"
 }

@@ -171,6 +171,7 @@ static void placement_is_nothing_to_a_keeper(void **state)
 }
 
 #define AGENT(name) "agent_name x\nagent_type ocf:heartbeat:" name "\nagent_parameter "
+#define MYSQL_Y "agent_name y\nagent_type ocf:heartbeat:mysql\nagent_parameter "
 #define SCRIPT(name) "agent_name x\nagent_type heartbeat:" name "\nagent_parameter "
 
 static void rules_across_packages(void **state)
@@ -199,6 +200,12 @@ static void rules_across_packages(void **state)
 		{ "systemd_unit nginx", "systemd_unit nginx.service", "in package p too" },
 		{ "systemd_unit nginx.service", "agent_name y\nagent_type lsb:nginx",
 		  "in package p too" },
+		{ AGENT("mysql") "datadir /a", MYSQL_Y "datadir /b", "pid file of package p too" },
+		{ AGENT("mysql") "datadir /a", MYSQL_Y "pid /run/mysqld/mysqld.pid",
+		  "pid file of package p too" },
+		{ AGENT("mysql") "datadir /a", MYSQL_Y "pid /run/mysqld/b.pid", NULL },
+		{ AGENT("anything") "pidfile /run/a", MYSQL_Y "pid /run/a",
+		  "pid file of package p too" },
 		{ "systemd_unit nginx.socket", "systemd_unit nginx", NULL },
 		{ "vg data", AGENT("LVM-activate") "vgname data\nagent_parameter lvname a",
 		  "data is in package p too" },
