@@ -350,12 +350,16 @@ xinetd_start() {
 
 @test "pgsql is not even asked to validate a replication, for that edits the database's files" {
 	script pgsql "touch $T/asked"
-	run -1 validate 'agent_name x' "agent_type ocf:$T/pgsql" 'agent_parameter rep_mode sync'
-	[[ $output == *"rep_mode sync needs"* && ! -e $T/asked ]]
-	script redis true
-	validate 'agent_name x' "agent_type ocf:$T/redis"
-	run -1 validate 'package_type promotable' 'agent_name x' "agent_type ocf:$T/redis"
-	[[ $output == *"its replication needs Pacemaker"* ]]
+	for mode in sync async; do
+		run -1 validate 'agent_name x' "agent_type ocf:$T/pgsql" "agent_parameter rep_mode $mode"
+		[[ $output == *"rep_mode $mode needs"* && ! -e $T/asked ]]
+	done
+	for name in redis mysql mariadb galera; do
+		script $name true
+		validate 'agent_name x' "agent_type ocf:$T/$name"
+		run -1 validate 'package_type promotable' 'agent_name x' "agent_type ocf:$T/$name"
+		[[ $output == *"its replication needs Pacemaker"* ]]
+	done
 }
 
 @test "S11: the address of IPaddr2 goes with its stop, though its link is down" {
@@ -495,6 +499,12 @@ odd_monitor() {
 	await 'running*'
 	halt
 	inside kill "$(<"$T/postmaster.pid")"
+	# By the file of one that has died, the next server finds its backends.
+	eventually is_gone 'sleep 1097'
+	start "${lines[@]}"
+	await 'running*'
+	halt
+	[ -s "$T/postmaster.pid" ]
 }
 
 @test "nor is it called if that file cannot be removed" {
