@@ -65,7 +65,10 @@ while :; do
 		systemctl stop --no-block "$unit"
 		is_to_stop=0 stops_left=$((stops_left - 1))
 	fi
-	[ $stops_left -gt 0 ] || exit 0
+	if [ $stops_left -le 0 ]; then
+		echo "$unit does not get ready, or keeps crashing, and is left to systemd; see journalctl -u $unit" >&2
+		exit 0
+	fi
 	tail --pid="$MainPID" --sleep-interval=0.05 --follow /dev/null || exit
 	until look; do sleep 0.05; done
 	# Status 1 is a fault, after which systemd restarts it too.
