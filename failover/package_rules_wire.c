@@ -313,6 +313,7 @@ static const char *pid_file_of(const struct resource *r)
 							       : NULL;
 }
 
+/* /var/run is a link to /run. */
 static const char *run_path(const char *path)
 {
 	return path && strncmp(path, "/var/run/", 9) == 0 ? path + strlen("/var") : path;

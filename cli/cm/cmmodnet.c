@@ -209,7 +209,7 @@ static int owner_check(const char *ip, const char *caller, struct err *err)
 	return rc;
 }
 
-/* The script of a package that was started by hand has no lease to rest on. 
+/* The script of a package that was started by hand has no lease to rest on.
  * S5: an address that is here already keeps its owner, and the life on which the takeover of that owner counts. */
 static int add(const struct resource *address, struct err *err)
 {

@@ -608,6 +608,7 @@ int file_system_agent_end(const struct keeper *keeper, const struct resource *re
 	return all_end(keeper, resource, &taken, err);
 }
 
+/* With these values the agent does not use fuser. */
 static int is_careful(const struct resource *resource)
 {
 	const char *force = package_agent_setting(resource, "Filesystem", "force_unmount") ?: "";
