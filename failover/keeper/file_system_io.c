@@ -608,12 +608,14 @@ int file_system_agent_end(const struct keeper *keeper, const struct resource *re
 	return all_end(keeper, resource, &taken, err);
 }
 
-/* With these values the agent does not use fuser. */
+/* The agent uses fuser only by default, and for what ocf_is_true() accepts. */
 static int is_careful(const struct resource *resource)
 {
 	const char *force = package_agent_setting(resource, "Filesystem", "force_unmount") ?: "";
+	char word[16];
 
-	return strcmp(force, "false") == 0 || strcmp(force, "safe") == 0;
+	snprintf(word, sizeof word, " %s ", force);
+	return *force && !strstr(" yes true 1 YES TRUE True ja on ON ", word);
 }
 
 /* If a bind mount is busy, the agent ends all users of the file system of its source (fuser -m). */
