@@ -159,6 +159,32 @@ int group_is_inside(pid_t pid)
 	return own && *own;
 }
 
+int group_has(const char *name, pid_t pid)
+{
+	char text[CGROUP_BYTES];
+	const char *own = own_find(pid, ":name=holdfast:/", text);
+
+	return own && strncmp(own, name, strlen(name)) == 0;
+}
+
+static int service_find(pid_t pid, const char *key, char *service, size_t size)
+{
+	char text[CGROUP_BYTES], *rest = own_find(pid, key, text), *part;
+	int found = 0;
+
+	/* The last one: a container has its own systemd inside a service. */
+	while ((part = strsep(&rest, "/")))
+		if (strcmp(strrchr(part, '.') ?: "", ".service") == 0)
+			found = snprintf(service, size, "%s", part) > 0;
+	return found;
+}
+
+int group_service_of(pid_t pid, char *service, size_t size)
+{
+	return service_find(pid, "\n0::/", service, size) ||
+	       service_find(pid, ":name=systemd:/", service, size);
+}
+
 static int note_set(const char *name, const char *key, const char *text, int flags)
 {
 	int fd = openat(hierarchy, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

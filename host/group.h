@@ -35,6 +35,12 @@ int group_is_known(void);
 /* Is that process, or with 0 this one, in one of them? It needs no group_begin(). */
 int group_is_inside(pid_t pid);
 
+/* The same for this group, and those inside it. */
+int group_has(const char *name, pid_t pid);
+
+/* The service of systemd that has this process, as "nginx.service". Returns whether there is one. */
+int group_service_of(pid_t pid, char *service, size_t size);
+
 /* Make a group; `name` is filled in. It is inside the group of this process, if that is in one: a command
  * that runs `holdfast lock run` itself has ended only when that one's command has. */
 int group_make(char name[GROUP_NAME_BYTES], struct err *err);

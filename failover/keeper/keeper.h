@@ -235,6 +235,10 @@ int pid_files_validate(const struct keeper *keeper, const struct resource *resou
  * RC_UNSUPPORTED: that has failed, and the agent must not be called. */
 int postmaster_pid_clear(const struct resource *resource, struct err *err);
 
+/* Of an agent whose monitor has not said "stopped": is that only for a pid file in /run that names a process of another
+ * resource? It asks the monitor up to twice more. */
+int pid_file_is_anothers(const struct keeper *keeper, const struct resource *agent);
+
 /* ---- route_io.c ---- */
 
 /* Of a valid address. RC_CONFIG: one of its routes would lead to something that the cluster needs. It may wait for a name server. */

@@ -1,18 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * pid_file_io.c - pid files on the shared disk. Callers: agent_io.c, stray_io.c.
+ * pid_file_io.c - pid files that name the wrong process. Callers: agent_io.c, stray_io.c.
  *
- * After a takeover their number may be that of any process here. An agent would take that one for its daemon, and
- * stop it. So agents have to keep them on the node. PostgreSQL cannot, and its file is checked instead.
+ * An agent would take that process for its daemon, and stop it. After a takeover a file on the shared disk may name any
+ * process here. So agents have to keep theirs on the node. PostgreSQL cannot, and its file is checked instead.
+ * And two servers may have one file, by settings that only their agents can read.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/path.h"
+#include "base/text.h"
+#include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/package_names_wire.h"
 
@@ -53,17 +60,18 @@ int pid_files_validate(const struct keeper *keeper, const struct resource *resou
 	return 0;
 }
 
-/* 0: there is none. The folder is a user's, so the file may be a link or a FIFO. */
-static long pid_read(int folder)
+/* The folder may be a user's, so the file may be a link or a FIFO. */
+static int pid_file_open(int folder, const char *name)
 {
-	const int fd = openat(folder, PID_FILE,
-			      O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY);
-	char text[16] = "";
-	const ssize_t got = fd < 0 ? 0 : read(fd, text, sizeof text - 1);
+	return openat(folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY);
+}
 
-	if (fd >= 0)
-		close(fd);
-	return got > 0 ? strtol(text, NULL, 10) : 0;
+/* 0: there is none. */
+static long pid_read(int fd)
+{
+	char text[16] = "";
+
+	return fd >= 0 && read(fd, text, sizeof text - 1) > 0 ? strtol(text, NULL, 10) : 0;
 }
 
 /* A server changes into its data folder before it writes the file, and stays there. Returns 0, or -1 with errno.
@@ -87,14 +95,85 @@ int postmaster_pid_clear(const struct resource *resource, struct err *err)
 	const char *data = package_agent_setting(resource, "pgsql", "pgdata")
 				   ?: "/var/lib/pgsql/data";
 	const int folder = open(data, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	const long pid = pid_read(folder);
+	const int fd = pid_file_open(folder, PID_FILE);
+	const long pid = pid_read(fd);
 	int rc = 0;
 
 	if (pid > 0 && stranger_forget(data, folder, pid))
 		rc = err_set(err, RC_UNSUPPORTED, "remove it if no server runs",
 			     "%.150s/" PID_FILE ": may name another process than its server: %s",
 			     data, strerror(errno));
+	if (fd >= 0)
+		close(fd);
 	if (folder >= 0)
 		close(folder);
 	return rc;
+}
+
+/* ---- the pid files of others ---- */
+
+/* nftw(3) passes no context. */
+static struct {
+	char group[GROUP_NAME_BYTES]; /* the agent's own */
+	char paths[200];	      /* the first that are hidden */
+} hiding;
+
+static int is_of_another(pid_t pid)
+{
+	char service[UNIT_NAME_BYTES];
+
+	if (group_is_inside(pid))
+		return !group_has(hiding.group, pid);
+	return group_service_of(pid, service, sizeof service) && permit_is_given(service);
+}
+
+static int one_hide(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+	enum { DEPTH_MAX = 4 };
+	const size_t used = strlen(hiding.paths);
+	char link[32];
+	long pid;
+	int fd;
+
+	if (kind == FTW_D && at->level == DEPTH_MAX)
+		return FTW_SKIP_SUBTREE;
+	if (kind != FTW_F || !S_ISREG(st->st_mode) || !strstr(path + at->base, "pid"))
+		return FTW_CONTINUE;
+	fd = pid_file_open(AT_FDCWD, path);
+	pid = pid_read(fd);
+	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+	if (pid > 0 && pid <= INT_MAX && is_of_another((pid_t)pid) &&
+	    mount("/dev/null", link, NULL, MS_BIND, NULL) == 0)
+		snprintf(hiding.paths + used, sizeof hiding.paths - used, "%s%s", used ? " " : "",
+			 path);
+	if (fd >= 0)
+		close(fd);
+	return FTW_CONTINUE;
+}
+
+/* In a child. Its mounts are seen nowhere else, and no agent can remove a file that lies under one. */
+static int is_absent_when_hidden(const struct keeper *keeper, const struct resource *agent)
+{
+	group_derive(keeper->group, item_of(keeper, agent), 1, hiding.group);
+	if (unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL))
+		return 0;
+	nftw("/run", one_hide, 8, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
+	if (!*hiding.paths || agent_probe(keeper, agent, agent->monitor_ms) != AGENT_ABSENT)
+		return 0;
+	text_clean(hiding.paths, sizeof hiding.paths, hiding.paths, strlen(hiding.paths));
+	keeper_say("agent %s: finds no server without these pid files of others: %s", agent->name,
+		   hiding.paths);
+	return 1;
+}
+
+int pid_file_is_anothers(const struct keeper *keeper, const struct resource *agent)
+{
+	const pid_t pid = fork();
+	int status;
+
+	if (pid == 0)
+		_exit(!is_absent_when_hidden(keeper, agent));
+	/* What it has seen may just have ended. */
+	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0 &&
+	       agent_probe(keeper, agent, agent->monitor_ms) != AGENT_ABSENT;
 }

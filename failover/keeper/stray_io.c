@@ -37,6 +37,13 @@ static void sighting_forget(const struct keeper *keeper)
 	unlink(keeper_path(path, keeper->package->name, STRAY_AGENT));
 }
 
+static int pid_file_refuse(struct err *err)
+{
+	return err_set(err, RC_UNSUPPORTED,
+		       "give each server a pid file of its own, or remove a stale one",
+		       "its pid file names a process of another package or resource");
+}
+
 /* S1: a monitor that fails has not said "stopped". But early on it may just miss what is still to be mounted.
  * An init script that misses its files even says that it runs. */
 static int stop(const struct keeper *keeper, const struct resource *agent, int is_early,
@@ -67,6 +74,8 @@ static int stop(const struct keeper *keeper, const struct resource *agent, int i
 	if (use.unit && permit_is_given(use.unit) && unit_is_seen_active(use.unit))
 		return err_set(err, RC_UNSUPPORTED, "give the agent a configuration of its own",
 			       "a package runs this server as the unit %.100s", use.unit);
+	if (use.is_server && sight != AGENT_SILENT && pid_file_is_anothers(keeper, agent))
+		return is_early ? 0 : pid_file_refuse(err);
 	if (is_early && sighting_note(keeper, agent, err))
 		return err->rc;
 	keeper_say("agent %s: it %s, and is stopped first", agent->name,
@@ -100,8 +109,8 @@ static int mounts_hide_files(const struct package *package)
 	return 0;
 }
 
-/* In a child, for the agent's environment. The start of a mount has no limit, so this has time for a look, a stop, and two
- * looks after it. */
+/* In a child, for the agent's environment. The start of a mount has no limit, so this has time for a stop, and for two
+ * looks before and after it. */
 static int stop_early(const struct keeper *keeper, const struct resource *agent, struct err *err)
 {
 	enum { CLEAR, UNKNOWN, LEFT };
@@ -112,7 +121,7 @@ static int stop_early(const struct keeper *keeper, const struct resource *agent,
 	keeper_say("agent %s: may run already, and is looked at first", agent->name);
 	pid = fork();
 	if (pid == 0) {
-		alarm((unsigned)((agent->halt_ms + 3ULL * agent->monitor_ms) / 1000 + 1));
+		alarm((unsigned)((agent->halt_ms + 4ULL * agent->monitor_ms) / 1000 + 1));
 		if (!program_environment(keeper, err) && !stop(keeper, agent, 1, err))
 			_exit(CLEAR);
 		keeper_say("agent %s: %s", agent->name, err->text);

@@ -616,3 +616,51 @@ odd_monitor() {
 	eventually pid_of 'sleep 1096'
 	halt
 }
+
+# site PORT PID-FILE: sets `site` to the lines of a real nginx
+site() {
+	[ -x /usr/sbin/nginx ] || skip "needs nginx"
+	[ -x /usr/lib/ocf/resource.d/heartbeat/nginx ] || skip "needs resource-agents"
+	printf '%s\n' "pid $2;" "error_log $T/errors;" 'events {}' 'http { server {' "listen 127.0.0.1:$1;" 'return 200; } }' >"$T/$1.conf"
+	site=("agent_name x$1" 'agent_type ocf:heartbeat:nginx' "agent_parameter configfile $T/$1.conf")
+}
+
+@test "a start spares the server of another package that has the same pid file" {
+	local first
+	site 81 /run/nginx.pid
+	start "${site[@]}"
+	await 'running*'
+	first=$(inside cat /run/nginx.pid)
+	site 82 /run/nginx.pid
+	mkdir -p "$T/data/local"
+	P=second start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" "${site[@]}"
+	P=second await '@(running|halted*ended)*'
+	[[ $(P=second ask read) == 'halted start here none'*'names a process of another package'* ]]
+	P=second logged 'pid files of others: /run/nginx.pid$'
+	[ "$(inside cat /run/nginx.pid)" = "$first" ]
+	inside kill -0 "$first"
+	# A stray beside it is still stopped.
+	site 83 /run/third.pid
+	inside nginx -c "$T/83.conf"
+	P=third start "${site[@]}"
+	P=third await '@(running|halted)*'
+	P=third logged 'runs already, and is stopped first'
+	P=third halt
+	inside kill -0 "$first"
+	halt
+	site 81 /run/nginx.pid
+	first=$(printf '%s\n' "${site[@]}")
+	site 82 /run/nginx.pid
+	P=both start "$first" "${site[@]}"
+	P=both await 'halted start here none ended*names a process of another package or resource*'
+}
+
+@test "a monitor that changes its mind is not taken for the sight of another package's server" {
+	start 'service_name s' "service_cmd /bin/sh -c 'echo \$\$ >/run/other.pid; exec sleep 1001'"
+	eventually inside test -s /run/other.pid
+	script mysql 'case $1 in start) touch on ;; stop) rm -f on ;;' '*) [ -e on ] || { mkdir once && exit 1; exit 7; } ;; esac'
+	P=fickle start 'agent_name x' "agent_type ocf:$T/mysql"
+	P=fickle await '@(running|halted)*'
+	[[ $(P=fickle ask read) == running* ]]
+	P=fickle halt
+}

@@ -1072,6 +1072,18 @@ server() { script "$1" 'case $1 in start) touch on ;; stop) rm -f on ;; monitor)
 	[ -e "$T/on" ]
 }
 
+@test "the start of an agent spares the unit of another package that has the same pid file" {
+	unit portal "ExecStart=/bin/sh -c 'echo \$\$\$\$ >/run/portal.pid; exec sleep 1045'"
+	script nginx 'pid=$(</run/portal.pid)' 'case $1 in stop) kill "$pid" ;; monitor) kill -0 "$pid" || exit 7 ;; esac'
+	start 'systemd_unit portal'
+	await 'running*'
+	eventually pid_of 'sleep 1045'
+	P=second start 'agent_name x' "agent_type ocf:$T/nginx" 'agent_parameter configfile /etc/other.conf'
+	P=second await 'halted*ended*'
+	[[ $(P=second ask read) == *'names a process of another package'* ]]
+	pid_of 'sleep 1045'
+}
+
 @test "S1: no server starts while systemd does not tell of its unit" {
 	script systemctl '[[ $* != *nginx* ]]'
 	server nginx
