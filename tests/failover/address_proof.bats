@@ -144,6 +144,24 @@ ip=10.13.1.50
 	lacks a $ip
 }
 
+@test "S5: nor for one that is still stopping, or has failed" {
+	local ask=$HOLDFAST_BUILD/tests/keeper_ask
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add slow --set auto_run=no -- sh -c 'trap "" TERM; : >/run/deaf; exec sleep 900'
+	on a cmhaltcl -f
+	on a "$ask" start slow running by_hand=1 <"$NODES/a/state/packages/slow.conf"
+	printf '%s\n' 'package_name brief' 'node_name a' 'external_script /bin/false' | on a "$ask" start brief running by_hand=1
+	eventually on a test -e /run/deaf
+	on a "$ask" tell slow halted by_hand=1
+	on a "$ask" await slow 'halting*'
+	on a "$ask" await brief 'halted*'
+	for name in slow brief; do
+		run -1 on a env SG_PACKAGE_NAME=$name cmmodnet -a -i $ip 10.13.1.0
+		[[ $output == *'is halted here'* ]]
+	done
+	lacks a $ip
+}
+
 @test "cmmodnet adds nothing on a node that has missed changes of packages" {
 	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
 	on b cmhaltnode -f

@@ -853,6 +853,20 @@ mounts_one() {
 	inside kill "$(pid_of 'sleep 1091')"
 }
 
+@test "a bind mount is left to its agent if force_unmount asks for care" {
+	local value
+	inside mkdir -p /run/source "/run/$P"
+	script Filesystem "case \$1 in start) mount --bind /run/source /run/$P ;; monitor) mountpoint -q /run/$P || exit 7 ;;" \
+		"stop) ! umount /run/$P || echo \$OCF_RESKEY_force_unmount >>left ;; esac"
+	for value in safe false no true on; do
+		start 'agent_name f' "agent_type ocf:$T/Filesystem" "agent_parameter force_unmount $value" \
+			'agent_parameter '{'device /run/source',"directory /run/$P",'fstype none','options bind'}
+		await 'running*'
+		halt
+	done
+	[ "$(paste -sd, "$T/left")" = safe,false,no ]
+}
+
 @test "S12: nothing starts while a copy of its journal is there, not by the agent either" {
 	local one other first second data third
 	twins
