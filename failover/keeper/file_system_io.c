@@ -630,6 +630,19 @@ static int bind_end(const struct keeper *keeper, const struct resource *resource
 	return taken_find(&taken, stack, count) ? file_system_agent_end(keeper, resource, err) : 0;
 }
 
+/* The agent unmounts all that lies below. That would propagate to the mounts inside the source, which may be another package's. */
+static int bind_isolate(const char *directory, struct err *err)
+{
+	char point[PATH_MAX];
+
+	/* EINVAL: nothing is mounted there. */
+	if (!realpath(directory, point) || !mounted_below(point) ||
+	    mount(NULL, point, NULL, MS_REC | MS_PRIVATE, NULL) == 0 || errno == EINVAL)
+		return 0;
+	return err_set(err, RC_STATE, "run mount --make-rprivate on it", "%.200s: %s", point,
+		       strerror(errno));
+}
+
 int file_system_agent_stop_prepare(const struct keeper *keeper, const struct resource *resource,
 				   struct err *err)
 {
@@ -639,9 +652,12 @@ int file_system_agent_stop_prepare(const struct keeper *keeper, const struct res
 
 	if (!directory)
 		return 0;
-	if (options_bind(package_agent_setting(resource, "Filesystem", "options")) &&
-	    !is_careful(resource))
-		return bind_end(keeper, resource, err);
+	if (options_bind(package_agent_setting(resource, "Filesystem", "options"))) {
+		if (!is_careful(resource))
+			return bind_end(keeper, resource, err) ?: bind_isolate(directory, err);
+		if (bind_isolate(directory, err))
+			return err->rc;
+	}
 	if (taken_read(keeper, resource, &taken))
 		point = taken.number[0] ? taken.point : NULL;
 	else

@@ -853,6 +853,22 @@ mounts_one() {
 	inside kill "$(pid_of 'sleep 1091')"
 }
 
+@test "the stop of the agent Filesystem on a bind mount spares the mounts inside its source" {
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	inside mount --mkdir -t tmpfs --make-shared tree /run/tree
+	inside mkdir -p /run/tree/share/sub "/run/$P"
+	for force in true safe false before; do
+		[ $force != before ] || inside mount --bind /run/tree/share "/run/$P"
+		start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter force_unmount ${force/before/true}" \
+			'agent_parameter '{'device /run/tree/share',"directory /run/$P",'fstype none','options bind'}
+		await 'running*'
+		inside mount -t tmpfs sub /run/tree/share/sub
+		halt
+		run ! inside mountpoint -q "/run/$P"
+		inside umount /run/tree/share/sub
+	done
+}
+
 @test "a bind mount is left to its agent if force_unmount asks for care" {
 	local value
 	inside mkdir -p /run/source "/run/$P"
