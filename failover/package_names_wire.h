@@ -95,7 +95,7 @@ void package_row_values(const struct package_row *row, char *out, size_t size);
 /* The volumes, device, mount point, address, unit or instance of an agent that both take; NULL: none. */
 const char *package_resources_clash(const struct resource *a, const struct resource *b);
 
-/* Do two resources of one kind take the same address, volumes and mount point, and two agents the same device and instance? */
+/* Do two resources of one kind take the same address, volumes and mount point, and two agents the same device, instance and pid file? */
 int package_resources_take_the_same(const struct resource *a, const struct resource *b);
 
 /* The value of a parameter, if the resource is an OCF agent with this file name, or its script of Heartbeat 1.

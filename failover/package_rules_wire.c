@@ -224,6 +224,28 @@ static int is_same_instance(const struct resource *a, const struct resource *b)
 	return agents_clash(a, b) || services_clash(a, b) || !(has_instance(a) || has_instance(b));
 }
 
+/* /var/run is a link to /run. */
+static const char *run_path(const char *path)
+{
+	return strncmp(path, "/var/run/", 9) == 0 ? path + strlen("/var") : path;
+}
+
+/* As far as the file of the package tells. NULL: unknown. */
+static const char *pid_file_of(const struct resource *r)
+{
+	const char *agent;
+
+	if (r->kind != RESOURCE_AGENT || !r->agent.type || *r->agent.type != 'o')
+		return NULL;
+	for (unsigned s = 0; s < r->settings_count; s++)
+		if (package_setting_is_pid_file(&r->settings[s]) && r->settings[s].value[0] == '/')
+			return run_path(r->settings[s].value);
+	/* Most agents name theirs after the instance. */
+	agent = agent_file(r->agent.type);
+	return if_same(agent, "mysql") || if_same(agent, "mariadb") ? "/run/mysqld/mysqld.pid"
+								    : NULL;
+}
+
 int package_resources_take_the_same(const struct resource *a, const struct resource *b)
 {
 	const struct resource_use of_a = resource_use(a), of_b = resource_use(b);
@@ -231,7 +253,7 @@ int package_resources_take_the_same(const struct resource *a, const struct resou
 	return (of_a.address && of_b.address ? addresses_same(of_a.address, of_b.address)
 					     : of_a.address == of_b.address) &&
 	       is_same_instance(a, b) && is_same(of_a.group, of_b.group) &&
-	       is_same(of_a.volume, of_b.volume) &&
+	       is_same(of_a.volume, of_b.volume) && is_same(pid_file_of(a), pid_file_of(b)) &&
 	       is_same(package_mount_point(a), package_mount_point(b)) &&
 	       is_same(package_agent_setting(a, "Filesystem", "device"),
 		       package_agent_setting(b, "Filesystem", "device"));
@@ -300,33 +322,14 @@ static int local_files_check(const struct package *package, const struct package
 	return 0;
 }
 
-/* As far as the file of the package tells. NULL: unknown. */
-static const char *pid_file_of(const struct resource *r)
-{
-	if (r->kind != RESOURCE_AGENT || !r->agent.type || *r->agent.type != 'o')
-		return NULL;
-	for (unsigned s = 0; s < r->settings_count; s++)
-		if (package_setting_is_pid_file(&r->settings[s]) && r->settings[s].value[0] == '/')
-			return r->settings[s].value;
-	/* Most agents name theirs after the instance. */
-	return strcmp(agent_file(r->agent.type), "mysql") == 0 ? "/var/run/mysqld/mysqld.pid"
-							       : NULL;
-}
-
-/* /var/run is a link to /run. */
-static const char *run_path(const char *path)
-{
-	return path && strncmp(path, "/var/run/", 9) == 0 ? path + strlen("/var") : path;
-}
-
 /* S12: each agent would take the other's server for its own, and stop it. */
 static int pid_files_pair_check(const struct package *a, const struct package *b, struct err *err)
 {
 	for (unsigned i = 0; i < a->resources_count; i++) {
-		const char *file = run_path(pid_file_of(&a->resources[i]));
+		const char *file = pid_file_of(&a->resources[i]);
 
 		for (unsigned k = 0; file && k < b->resources_count; k++)
-			if (if_same_path(file, run_path(pid_file_of(&b->resources[k]))))
+			if (if_same_path(file, pid_file_of(&b->resources[k])))
 				return err_set(err, RC_CONFIG,
 					       "give each agent a pid file of its own",
 					       "package %s: %s is a pid file of package %s too",

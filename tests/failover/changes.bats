@@ -257,11 +257,12 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 		'agent_name l' 'agent_type ocf:heartbeat:LVM-activate' 'agent_parameter vgname three' 'agent_parameter lvname four' \
 		'agent_name i' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter ip fd13::101' 'agent_parameter cidr_netmask 64' \
 		'agent_name d' 'agent_type ocf:heartbeat:Dummy' 'agent_name last' 'agent_type ocf:heartbeat:Dummy' \
+		'agent_name p' 'agent_type ocf:heartbeat:anything' 'agent_parameter pidfile /run/five' \
 		'agent_name h' 'agent_type heartbeat:Own' 'agent_parameter is one' \
 		'agent_name twin' 'agent_type heartbeat:Own' 'agent_parameter is two' >>db.conf
 	op a package-apply "texts: [$(jq -Rs . db.conf)]"
 	for change in s:/run/zero:/other: s:/dev/one:/dev/other: 's:/two$:/other:' 's/ three/ other/' 's/ four/ other/' \
-		s/::101/::102/ '/agent_name last/,+1d' '/agent_name twin/,+2d' '/service_name slow/,+2d'; do
+		s/five/other/ s/::101/::102/ '/agent_name last/,+1d' '/agent_name twin/,+2d' '/service_name slow/,+2d'; do
 		run ! op a package-apply "texts: [$(sed "$change" db.conf | jq -Rs .)]"
 		[[ $output == *"still uses"* ]]
 	done
