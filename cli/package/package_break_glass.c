@@ -584,8 +584,8 @@ static int glass_break(struct admin *admin)
 		  "one. If that names other disks, stop here: it would run on old data.");
 	if (applied.conf.nodes[admin->self].has_power)
 		admin_say(admin, "warning",
-			  "If another node has seen this one fail, it cuts its power when it "
-			  "returns. Then stop the package before: give-back --stop");
+			  "A node that has seen this one fail cuts this one's power when it comes "
+			  "back. Before you start such a node, run give-back --stop here.");
 	if (left)
 		admin_say(admin, "warning",
 			  "A stop has failed, and may have left something on %s. Go and look. Your "

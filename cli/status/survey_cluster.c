@@ -37,7 +37,8 @@ static void silence_explain(struct survey *survey, const struct err *err)
 		return;
 	}
 	survey_find(survey, err->rc == RC_PRIVILEGE ? SURVEY_UNKNOWN : SURVEY_UNPROTECTED,
-		    is_stopped ? "this node takes no part; what it still runs ends with its lease"
+		    is_stopped ? "this node takes no part; only what is detached or runs by hand "
+				 "outlasts its lease"
 			       : "nothing is known about the cluster",
 		    is_stopped		      ? "systemctl start clusterd"
 		    : err->rc == RC_PRIVILEGE ? "sudo holdfast status"

@@ -195,7 +195,8 @@ int service_open(const struct keeper *keeper, unsigned item, struct known *proce
 const char *service_end_words(int status)
 {
 	return status ? launch_end_words(status)
-		      : "exit status 0, but a service must stay in the foreground";
+		      : "exit status 0; if it went into the background, make it stay in the "
+			"foreground";
 }
 
 static int service_check(const struct keeper *keeper, const struct resource *resource,
