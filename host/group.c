@@ -159,14 +159,6 @@ int group_is_inside(pid_t pid)
 	return own && *own;
 }
 
-int group_has(const char *name, pid_t pid)
-{
-	char text[CGROUP_BYTES];
-	const char *own = own_find(pid, ":name=holdfast:/", text);
-
-	return own && strncmp(own, name, strlen(name)) == 0;
-}
-
 static int service_find(pid_t pid, const char *key, char *service, size_t size)
 {
 	char text[CGROUP_BYTES], *rest = own_find(pid, key, text), *part;
@@ -247,6 +239,27 @@ int group_owner_get(const char *name, char *owner, size_t size)
 	return note_get(name, NOTE_OWNER, owner, size);
 }
 
+/* The outermost of this group and those around it that has such a note. Returns whether there is one. */
+static int noted_find(const char *name, const char *key, char outer[GROUP_NAME_BYTES])
+{
+	char text[GROUP_NOTE_BYTES];
+
+	for (size_t end = NAME_LENGTH; end <= strlen(name); end += strlen(INNER) + NAME_LENGTH) {
+		snprintf(outer, GROUP_NAME_BYTES, "%.*s", (int)end, name);
+		if (note_get(outer, key, text, sizeof text) == 0 && *text)
+			return 1;
+	}
+	return 0;
+}
+
+int group_is_owned(pid_t pid, const char *except)
+{
+	char text[CGROUP_BYTES], outer[GROUP_NAME_BYTES];
+	const char *own = own_find(pid, ":name=holdfast:/", text) ?: "";
+
+	return noted_find(own, NOTE_OWNER, outer) && strncmp(own, except, strlen(except)) != 0;
+}
+
 int group_doom_set(const char *name, const char *why)
 {
 	return note_set(name, NOTE_DOOM, why, 0);
@@ -272,14 +285,9 @@ void group_recall_forbid(const char *name)
 /* The note goes to this group, or to one around it, if a keeper watches that. Returns whether it was set. */
 static int keeper_tell(const char *name, const char *key, const char *text, int flags)
 {
-	char outer[GROUP_NAME_BYTES], word[16];
+	char outer[GROUP_NAME_BYTES];
 
-	for (size_t end = NAME_LENGTH; end <= strlen(name); end += strlen(INNER) + NAME_LENGTH) {
-		snprintf(outer, sizeof outer, "%.*s", (int)end, name);
-		if (note_get(outer, NOTE_RECALL, word, sizeof word) == 0)
-			return note_set(outer, key, text, flags) == 0;
-	}
-	return 0;
+	return noted_find(name, NOTE_RECALL, outer) && note_set(outer, key, text, flags) == 0;
 }
 
 void group_lock_use_tell(void)

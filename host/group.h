@@ -35,9 +35,6 @@ int group_is_known(void);
 /* Is that process, or with 0 this one, in one of them? It needs no group_begin(). */
 int group_is_inside(pid_t pid);
 
-/* The same for this group, and those inside it. */
-int group_has(const char *name, pid_t pid);
-
 /* The service of systemd that has this process, as "nginx.service". Returns whether there is one. */
 int group_service_of(pid_t pid, char *service, size_t size);
 
@@ -104,6 +101,9 @@ int group_note_get(const char *name, char *text, size_t size);
 /* Likewise, for the package that has the group; "": none has it any more. */
 int group_owner_set(const char *name, const char *owner);
 int group_owner_get(const char *name, char *owner, size_t size);
+
+/* Is that process in the group of a package, and not in the group `except` or inside it? */
+int group_is_owned(pid_t pid, const char *except);
 
 /* A word that lockd leaves before it kills a package. So whoever sees a process die can tell at once whether that is why.
  * The first returns 0 or -errno. */

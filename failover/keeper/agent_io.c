@@ -483,6 +483,13 @@ static int handover_undo(const struct agent *agent, struct err *err)
 		       "it has had systemd start %.100s", basename(agent->path));
 }
 
+static int was_started;
+
+int agent_was_started(void)
+{
+	return was_started;
+}
+
 static int agent_start(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
@@ -498,6 +505,7 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 		return status == RC_UNSUPPORTED || status == NOT_UNDONE ? status : RC_STATE;
 	if (has_active_unit(&agent) && handover_undo(&agent, err) == NOT_UNDONE)
 		return NOT_UNDONE;
+	was_started = 1;
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);
 	if (has_active_unit(&agent))
 		return handover_undo(&agent, err);
@@ -625,6 +633,7 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 
 	if (file_system_agent_stop_prepare(keeper, resource, err))
 		return RC_STATE;
+	pid_file_spare(keeper, resource);
 	agent_prepare(&agent, keeper, resource);
 	agent.limit_ms = resource->monitor_ms;
 	unreached_watch();

@@ -380,6 +380,13 @@ int call_is_unprepared(unsigned item)
 	return unprepared && unprepared != MAP_FAILED && unprepared[item];
 }
 
+/* The keeper itself has refused the start. For a unit that is always before systemd is asked. */
+static int is_refused_unasked(const struct resource *resource, int rc)
+{
+	return rc == RC_UNSUPPORTED && (resource->kind == RESOURCE_UNIT ||
+					(resource->kind == RESOURCE_AGENT && !agent_was_started()));
+}
+
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
 				   unsigned item, struct err *err)
 {
@@ -410,9 +417,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 		launch_under_lease();
 	unprepared_set(item, 0);
 	rc = driver_call(keeper, resource, it, err);
-	/* A unit is refused before systemd is asked. */
 	unprepared_set(item, rc && (rc == RC_INTERNAL || launch_was_unable() ||
-				    (rc == RC_UNSUPPORTED && resource->kind == RESOURCE_UNIT)));
+				    is_refused_unasked(resource, rc)));
 	if (rc == 0 && it->call == CALL_STOP)
 		rc = optional(driver_of(resource)->stop_finish, keeper, resource, err);
 	if (it->call == CALL_STOP && (remains = remains_look(keeper, core, item, rc)))

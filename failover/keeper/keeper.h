@@ -45,6 +45,9 @@ enum agent_sight agent_probe(const struct keeper *keeper, const struct resource 
 enum agent_sight agent_after_crash(const struct keeper *keeper, const struct resource *resource,
 				   int stops);
 
+/* Has this call run an agent's start? */
+int agent_was_started(void);
+
 int agent_is_stop_trusted(const struct resource *resource);
 
 /* By its order holdfast-handover.service would wait for all units that are starting, and a shutdown would pass it by. */
@@ -235,9 +238,12 @@ int pid_files_validate(const struct keeper *keeper, const struct resource *resou
  * RC_UNSUPPORTED: that has failed, and the agent must not be called. */
 int postmaster_pid_clear(const struct resource *resource, struct err *err);
 
-/* Of an agent whose monitor has not said "stopped": is that only for a pid file in /run that names a process of another
- * resource? It asks the monitor up to twice more. */
+/* Does its monitor fail to say "stopped" only for a pid file in /run that names a process of another resource?
+ * Where there are such files, it asks the monitor up to twice. */
 int pid_file_is_anothers(const struct keeper *keeper, const struct resource *agent);
+
+/* Before its stop. If that is so, and it has no process, such files are hidden from the rest of this call. */
+void pid_file_spare(const struct keeper *keeper, const struct resource *agent);
 
 /* ---- route_io.c ---- */
 

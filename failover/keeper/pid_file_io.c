@@ -122,14 +122,13 @@ static int is_of_another(pid_t pid)
 {
 	char service[UNIT_NAME_BYTES];
 
-	if (group_is_inside(pid))
-		return !group_has(hiding.group, pid);
-	return group_service_of(pid, service, sizeof service) && permit_is_given(service);
+	return group_is_owned(pid, hiding.group) ||
+	       (group_service_of(pid, service, sizeof service) && permit_is_given(service));
 }
 
 static int one_hide(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
-	enum { DEPTH_MAX = 4 };
+	enum { DEPTH_MAX = 4, NUMBER_BYTES = 16 };
 	const size_t used = strlen(hiding.paths);
 	char link[32];
 	long pid;
@@ -137,7 +136,8 @@ static int one_hide(const char *path, const struct stat *st, int kind, struct FT
 
 	if (kind == FTW_D && at->level == DEPTH_MAX)
 		return FTW_SKIP_SUBTREE;
-	if (kind != FTW_F || !S_ISREG(st->st_mode) || !strstr(path + at->base, "pid"))
+	if (kind != FTW_F || !S_ISREG(st->st_mode) ||
+	    (st->st_size > NUMBER_BYTES && !strstr(path + at->base, "pid")))
 		return FTW_CONTINUE;
 	fd = pid_file_open(AT_FDCWD, path);
 	pid = pid_read(fd);
@@ -151,29 +151,51 @@ static int one_hide(const char *path, const struct stat *st, int kind, struct FT
 	return FTW_CONTINUE;
 }
 
-/* In a child. Its mounts are seen nowhere else, and no agent can remove a file that lies under one. */
-static int is_absent_when_hidden(const struct keeper *keeper, const struct resource *agent)
+/* From now on they are empty for this process and its children, who cannot remove them either. Returns whether there are any. */
+static int others_hide(const struct keeper *keeper, const struct resource *agent)
 {
 	group_derive(keeper->group, item_of(keeper, agent), 1, hiding.group);
-	if (unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL))
-		return 0;
-	nftw("/run", one_hide, 8, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
-	if (!*hiding.paths || agent_probe(keeper, agent, agent->monitor_ms) != AGENT_ABSENT)
-		return 0;
+	if (unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0)
+		nftw("/run", one_hide, 8, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
 	text_clean(hiding.paths, sizeof hiding.paths, hiding.paths, strlen(hiding.paths));
-	keeper_say("agent %s: finds no server without these pid files of others: %s", agent->name,
-		   hiding.paths);
-	return 1;
+	return *hiding.paths;
+}
+
+/* Other agents may rightly read the pid file of another package, as Xinetd does. */
+static int has_pid_file(const struct resource *agent)
+{
+	for (unsigned i = 0; i < agent->settings_count; i++)
+		if (package_setting_is_pid_file(&agent->settings[i]))
+			return 1;
+	return resource_use(agent).is_server;
+}
+
+static int is_absent(const struct keeper *keeper, const struct resource *agent)
+{
+	return agent_probe(keeper, agent, agent->monitor_ms) == AGENT_ABSENT;
 }
 
 int pid_file_is_anothers(const struct keeper *keeper, const struct resource *agent)
 {
-	const pid_t pid = fork();
+	const pid_t pid = has_pid_file(agent) ? fork() : -1;
 	int status;
 
 	if (pid == 0)
-		_exit(!is_absent_when_hidden(keeper, agent));
-	/* What it has seen may just have ended. */
+		_exit(!others_hide(keeper, agent) || !is_absent(keeper, agent));
+	/* What it has seen before may just have ended. */
 	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0 &&
-	       agent_probe(keeper, agent, agent->monitor_ms) != AGENT_ABSENT;
+	       !is_absent(keeper, agent);
+}
+
+void pid_file_spare(const struct keeper *keeper, const struct resource *agent)
+{
+	char group[GROUP_NAME_BYTES];
+
+	group_derive(keeper->group, item_of(keeper, agent), 1, group);
+	if (group_looks_empty(group) && pid_file_is_anothers(keeper, agent) &&
+	    others_hide(keeper, agent))
+		keeper_say(
+			"agent %s: takes another's process for its own, so its stop does not see "
+			"%s",
+			agent->name, hiding.paths);
 }

@@ -74,7 +74,7 @@ static int stop(const struct keeper *keeper, const struct resource *agent, int i
 	if (use.unit && permit_is_given(use.unit) && unit_is_seen_active(use.unit))
 		return err_set(err, RC_UNSUPPORTED, "give the agent a configuration of its own",
 			       "a package runs this server as the unit %.100s", use.unit);
-	if (use.is_server && sight != AGENT_SILENT && pid_file_is_anothers(keeper, agent))
+	if (sight != AGENT_SILENT && pid_file_is_anothers(keeper, agent))
 		return is_early ? 0 : pid_file_refuse(err);
 	if (is_early && sighting_note(keeper, agent, err))
 		return err->rc;

@@ -442,7 +442,7 @@ few_inodes() {
 	mkdir "$T/empty"
 	HOLDFAST_STATE_DIR=$T/empty start "${SLEEPER[@]}" 'node_fail_fast_enabled yes'
 	await 'halted start here*is in no cluster*'
-	inside jq -e .is_spared "/run/holdfast/packages/$P/report"
+	inside jq -e .is_spared==1 "/run/holdfast/packages/$P/report"
 }
 
 @test "S5: a copy takes the lock of the guarded disks with which it was started, whatever the cluster file says" {

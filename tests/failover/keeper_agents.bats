@@ -627,17 +627,19 @@ site() {
 
 @test "a start spares the server of another package that has the same pid file" {
 	local first
-	site 81 /run/nginx.pid
+	inside mount --make-shared /run
+	site 81 /run/nginx.id
 	start "${site[@]}"
 	await 'running*'
-	first=$(inside cat /run/nginx.pid)
-	site 82 /run/nginx.pid
+	first=$(inside cat /run/nginx.id)
+	site 82 /run/nginx.id
 	mkdir -p "$T/data/local"
 	P=second start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" "${site[@]}"
 	P=second await '@(running|halted*ended)*'
 	[[ $(P=second ask read) == 'halted start here none'*'names a process of another package'* ]]
-	P=second logged 'pid files of others: /run/nginx.pid$'
-	[ "$(inside cat /run/nginx.pid)" = "$first" ]
+	inside jq -e .is_spared==1 /run/holdfast/packages/second/report
+	[ "$(inside cat /run/nginx.id)" = "$first" ]
+	inside mount --make-private /run
 	inside kill -0 "$first"
 	# A stray beside it is still stopped.
 	site 83 /run/third.pid
@@ -663,4 +665,17 @@ site() {
 	P=fickle await '@(running|halted)*'
 	[[ $(P=fickle ask read) == running* ]]
 	P=fickle halt
+}
+
+@test "the stop after a start that was cut short spares the process of another package" {
+	start 'service_name s' "service_cmd /bin/sh -c 'echo \$\$ >/run/busy.pid; exec sleep 1044'"
+	eventually pid_of 'sleep 1044'
+	script hasty '! mkdir once || exec sleep 1043' 'pid=$(</run/busy.pid)' \
+		'case $1 in stop) [ -z "$pid" ] || kill "$pid"; rm -f /run/busy.pid; true ;; *) kill -0 "$pid" || exit 7 ;; esac'
+	P=hasty start 'agent_name x' "agent_type ocf:$T/hasty" 'agent_parameter pidfile /run/busy.pid' 'agent_disks_only yes'
+	eventually pid_of 'sleep 1043'
+	P=hasty halt
+	grep -x 'hasty stop' "$T/trace"
+	[ "$(inside cat /run/busy.pid)" = "$(pid_of 'sleep 1044')" ]
+	pid_of 'sleep 1044'
 }

@@ -187,6 +187,11 @@ int added_remove(const char *name, struct err *err)
 	return err->rc = removal_rc;
 }
 
+int agent_was_started(void)
+{
+	return 1;
+}
+
 int launch_was_unable(void)
 {
 	return 0;

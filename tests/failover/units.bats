@@ -1082,6 +1082,11 @@ server() { script "$1" 'case $1 in start) touch on ;; stop) rm -f on ;; monitor)
 	P=second await 'halted*ended*'
 	[[ $(P=second ask read) == *'names a process of another package'* ]]
 	pid_of 'sleep 1045'
+	# Without a permit it is a stray.
+	inside rm /run/holdfast/units/portal.service
+	P=second start 'agent_name x' "agent_type ocf:$T/nginx" 'agent_parameter configfile /etc/other.conf'
+	P=second await 'halted*ended*'
+	is_gone 'sleep 1045'
 }
 
 @test "S1: no server starts while systemd does not tell of its unit" {
