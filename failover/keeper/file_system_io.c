@@ -457,11 +457,22 @@ int file_system_fuse_end(const struct keeper *keeper, const struct resource *res
 	return 0;
 }
 
+/* This call has made a bind mount private. */
+static int has_isolated;
+
+/* The unmounts below a bind mount must not propagate, so neither does its own. S11: a sandbox of systemd keeps a copy that no
+ * mount table shows, and that would hold the disk of the source. */
 static int all_end(const struct keeper *keeper, const struct resource *resource,
 		   const struct taken *taken, struct err *err)
 {
-	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err) ||
-	    storage_caches_end(keeper, resource, err))
+	const int leaves_copies = taken->has_copies &&
+				  (has_isolated || mounted_below(taken->point));
+
+	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err))
+		return err->rc;
+	if (leaves_copies)
+		taken_copies_detach(taken);
+	if (storage_caches_end(keeper, resource, err))
 		return err->rc;
 	storage_unmark(keeper, resource);
 	return 0;
@@ -635,9 +646,11 @@ static int bind_isolate(const char *directory, struct err *err)
 {
 	char point[PATH_MAX];
 
+	if (!realpath(directory, point) || !mounted_below(point))
+		return 0;
+	has_isolated = mount(NULL, point, NULL, MS_REC | MS_PRIVATE, NULL) == 0;
 	/* EINVAL: nothing is mounted there. */
-	if (!realpath(directory, point) || !mounted_below(point) ||
-	    mount(NULL, point, NULL, MS_REC | MS_PRIVATE, NULL) == 0 || errno == EINVAL)
+	if (has_isolated || errno == EINVAL)
 		return 0;
 	return err_set(err, RC_STATE, "run mount --make-rprivate on it", "%.200s: %s", point,
 		       strerror(errno));

@@ -125,3 +125,28 @@ overlay_start() {
 	halt
 	is_gone 'sleep 107[12]'
 }
+
+# A sandbox of systemd keeps its old root where no mount table shows it, as a chroot does.
+@test "S11: a bind mount with a mount below it leaves no hidden copy that holds the disk" {
+	local device held bind force
+	folders
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "/proc/self/fd/$held"
+	inside setsid -f unshare --mount --propagation slave perl -e "chroot '$R/jail'; chdir '/'; \$0 = 'sandbox'; sleep 900" &>/dev/null
+	eventually pid_of sandbox
+	for force in '' true safe; do
+		bind=("fs_name $R/srv/db/lost+found" "fs_directory $R/srv/other" 'fs_mount_opt "-o bind"')
+		[ -z "$force" ] || bind=('agent_name f' 'agent_type ocf:heartbeat:Filesystem'
+			'agent_parameter '{"device $R/srv/db/lost+found","directory $R/srv/other",'fstype none','options bind',"force_unmount $force"})
+		start "fs_name $device" "fs_directory $R/srv/db" "${bind[@]}"
+		await 'running*'
+		there 'mount --mkdir -t tmpfs sub srv/db/lost+found/sub'
+		ask tell halted
+		await '@(halted*ended|blocked)*'
+		[[ $(ask read) == 'halted none none'* ]]
+		[ ! -e "/sys/fs/ext4/${device##*/}" ]
+	done
+	inside kill "$(pid_of sandbox)"
+}
