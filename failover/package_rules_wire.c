@@ -230,20 +230,39 @@ static const char *run_path(const char *path)
 	return strncmp(path, "/var/run/", 9) == 0 ? path + strlen("/var") : path;
 }
 
-/* As far as the file of the package tells. NULL: unknown. */
-static const char *pid_file_of(const struct resource *r)
+/* As far as the file of the package tells. They count from 0; NULL: no more is known. */
+static const char *pid_file_of(const struct resource *r, unsigned number)
 {
 	const char *agent;
+	unsigned count = 0;
 
 	if (r->kind != RESOURCE_AGENT || !r->agent.type || *r->agent.type != 'o')
 		return NULL;
 	for (unsigned s = 0; s < r->settings_count; s++)
-		if (package_setting_is_pid_file(&r->settings[s]) && r->settings[s].value[0] == '/')
+		if (package_setting_is_pid_file(&r->settings[s]) &&
+		    r->settings[s].value[0] == '/' && count++ == number)
 			return run_path(r->settings[s].value);
 	/* Most agents name theirs after the instance. */
 	agent = agent_file(r->agent.type);
-	return if_same(agent, "mysql") || if_same(agent, "mariadb") ? "/run/mysqld/mysqld.pid"
-								    : NULL;
+	return count + number == 0 && (if_same(agent, "mysql") || if_same(agent, "mariadb"))
+		       ? "/run/mysqld/mysqld.pid"
+		       : NULL;
+}
+
+/* The first pid file of `a` that `b` has too, or that it lacks. NULL: none. */
+static const char *pid_file_find(const struct resource *a, const struct resource *b, int is_shared)
+{
+	const char *file, *other;
+
+	for (unsigned i = 0; (file = pid_file_of(a, i)); i++) {
+		unsigned k = 0;
+
+		while ((other = pid_file_of(b, k)) && !if_same_path(file, other))
+			k++;
+		if ((other != NULL) == is_shared)
+			return file;
+	}
+	return NULL;
 }
 
 int package_resources_take_the_same(const struct resource *a, const struct resource *b)
@@ -253,8 +272,8 @@ int package_resources_take_the_same(const struct resource *a, const struct resou
 	return (of_a.address && of_b.address ? addresses_same(of_a.address, of_b.address)
 					     : of_a.address == of_b.address) &&
 	       is_same_instance(a, b) && is_same(of_a.group, of_b.group) &&
-	       is_same(of_a.volume, of_b.volume) && is_same(pid_file_of(a), pid_file_of(b)) &&
-	       is_same(package_mount_point(a), package_mount_point(b)) &&
+	       is_same(of_a.volume, of_b.volume) && !pid_file_find(a, b, 0) &&
+	       !pid_file_find(b, a, 0) && is_same(package_mount_point(a), package_mount_point(b)) &&
 	       is_same(package_agent_setting(a, "Filesystem", "device"),
 		       package_agent_setting(b, "Filesystem", "device"));
 }
@@ -322,22 +341,6 @@ static int local_files_check(const struct package *package, const struct package
 	return 0;
 }
 
-/* S12: each agent would take the other's server for its own, and stop it. */
-static int pid_files_pair_check(const struct package *a, const struct package *b, struct err *err)
-{
-	for (unsigned i = 0; i < a->resources_count; i++) {
-		const char *file = pid_file_of(&a->resources[i]);
-
-		for (unsigned k = 0; file && k < b->resources_count; k++)
-			if (if_same_path(file, pid_file_of(&b->resources[k])))
-				return err_set(err, RC_CONFIG,
-					       "give each agent a pid file of its own",
-					       "package %s: %s is a pid file of package %s too",
-					       a->name, file, b->name);
-	}
-	return 0;
-}
-
 int packages_pair_check(const struct package *a, const struct package *b, struct err *err)
 {
 	if (strcmp(a->name, b->name) == 0)
@@ -346,6 +349,7 @@ int packages_pair_check(const struct package *a, const struct package *b, struct
 		for (unsigned k = 0; k < b->resources_count; k++) {
 			const char *what = package_resources_clash(&a->resources[i],
 								   &b->resources[k]);
+			const char *file = pid_file_find(&a->resources[i], &b->resources[k], 1);
 
 			if (what)
 				return err_set(err, RC_CONFIG,
@@ -353,9 +357,15 @@ int packages_pair_check(const struct package *a, const struct package *b, struct
 					       "depend on that",
 					       "package %s: %s is in package %s too", a->name, what,
 					       b->name);
+			/* S12: each agent would take the other's server for its own, and stop it. */
+			if (file)
+				return err_set(err, RC_CONFIG,
+					       "give each agent a pid file of its own",
+					       "package %s: %s is a pid file of package %s too",
+					       a->name, file, b->name);
 		}
 	}
-	if (nesting_check(a, b, err) || nesting_check(b, a, err) || pid_files_pair_check(a, b, err))
+	if (nesting_check(a, b, err) || nesting_check(b, a, err))
 		return err->rc;
 	return local_files_check(a, b, err) ?: local_files_check(b, a, err);
 }

@@ -171,7 +171,10 @@ static int running_check(struct change *change, unsigned p)
 			       "package %s: runs, and still needs takeover_proof all", old->name);
 	it = first_unnamed(old, brought[p]);
 	return it ? err_set(&change->err, RC_STATE, "stop it first",
-			    "package %s: runs, and still uses %s", old->name, it->name)
+			    "package %s: runs, and still uses %s%s", old->name, it->name,
+			    it->kind == RESOURCE_AGENT
+				    ? ", with the device, address or pid file that it had"
+				    : "")
 		  : values_check(change, old, p);
 }
 

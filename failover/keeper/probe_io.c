@@ -86,7 +86,8 @@ static int server_probe(const struct keeper *keeper, const struct resource *agen
 		return 0;
 	if (status == W_EXITCODE(AGENT_RUNS, 0))
 		return err_set(err, RC_BUSY,
-			       "stop it there, and its unit with systemctl disable --now",
+			       "stop it there, and its unit with systemctl disable --now; if it is "
+			       "another package's, give each its own pid file",
 			       "the server of agent %s runs", agent->name);
 	return err_set(err, RC_STATE, "see that it does not run there",
 		       "agent %s does not tell whether its server runs", agent->name);

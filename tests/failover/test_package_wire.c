@@ -206,6 +206,8 @@ static void rules_across_packages(void **state)
 		{ AGENT("mysql") "datadir /a", MYSQL_Y "pid /run/mysqld/b.pid", NULL },
 		{ AGENT("mariadb") "datadir /a", MYSQL_Y "datadir /b",
 		  "pid file of package p too" },
+		{ AGENT("own") "pidfile /run/b\nagent_parameter worker_pid /run/a",
+		  MYSQL_Y "pid /run/a", "pid file of package p too" },
 		{ AGENT("anything") "pidfile /run/a", MYSQL_Y "pid /run/a",
 		  "pid file of package p too" },
 		{ "systemd_unit nginx.socket", "systemd_unit nginx", NULL },
