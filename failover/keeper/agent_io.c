@@ -633,7 +633,6 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 
 	if (file_system_agent_stop_prepare(keeper, resource, err))
 		return RC_STATE;
-	pid_file_spare(keeper, resource);
 	agent_prepare(&agent, keeper, resource);
 	agent.limit_ms = resource->monitor_ms;
 	unreached_watch();

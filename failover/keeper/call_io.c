@@ -169,6 +169,14 @@ static int strays_end(const struct keeper *keeper, struct err *err)
 	return 0;
 }
 
+/* Its start may have failed, or been cut short, beside a server with the same pid file. S11: once it has started, a process
+ * that its file names may be its own, in whatever group. */
+static int may_stop_another(const struct resource *resource, const struct keep_item *it)
+{
+	return (it->call == CALL_STOP || it->call == CALL_KILL) && !it->has_started &&
+	       resource_use(resource).is_server;
+}
+
 static int driver_call(const struct keeper *keeper, const struct resource *resource,
 		       const struct keep_item *it, struct err *err)
 {
@@ -192,6 +200,8 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 		return rc == CHECK_UNREACHED ? rc : RC_STATE;
 	if (it->call == CALL_STOP && it->has_stopped)
 		return 0;
+	if (may_stop_another(resource, it))
+		pid_files_hide(keeper, resource);
 	if (it->may_glance && driver->glance && driver->glance(resource->name))
 		return 0;
 	if (it->call == CALL_STOP || it->call == CALL_KILL)

@@ -238,12 +238,12 @@ int pid_files_validate(const struct keeper *keeper, const struct resource *resou
  * RC_UNSUPPORTED: that has failed, and the agent must not be called. */
 int postmaster_pid_clear(const struct resource *resource, struct err *err);
 
-/* Does its monitor fail to say "stopped" only for a pid file in /run that names a process of another resource?
- * Where there are such files, it asks the monitor up to twice. */
-int pid_file_is_anothers(const struct keeper *keeper, const struct resource *agent);
+/* Cover the pid files in /run that name a process of another resource. Returns whether there are any. Then this process and its
+ * children find them empty and cannot remove them; nor does any mount or unmount of theirs reach the machine. */
+int pid_files_hide(const struct keeper *keeper, const struct resource *agent);
 
-/* Before its stop. If that is so, and it has no process, such files are hidden from the rest of this call. */
-void pid_file_spare(const struct keeper *keeper, const struct resource *agent);
+/* Does its monitor fail to say "stopped" only for such a file? Where there are any, it asks the monitor up to twice. */
+int pid_file_is_anothers(const struct keeper *keeper, const struct resource *agent);
 
 /* ---- route_io.c ---- */
 

@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #include "base/path.h"
-#include "base/text.h"
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/package_names_wire.h"
@@ -115,7 +114,8 @@ int postmaster_pid_clear(const struct resource *resource, struct err *err)
 /* nftw(3) passes no context. */
 static struct {
 	char group[GROUP_NAME_BYTES]; /* the agent's own */
-	char paths[200];	      /* the first that are hidden */
+	int head_bytes;		      /* of a path, for /run */
+	int is_apart;		      /* this process has its own mount namespace */
 } hiding;
 
 static int is_of_another(pid_t pid)
@@ -126,11 +126,27 @@ static int is_of_another(pid_t pid)
 	       (group_service_of(pid, service, sizeof service) && permit_is_given(service));
 }
 
-static int one_hide(const char *path, const struct stat *st, int kind, struct FTW *at)
+/* Only the first makes a mount namespace. */
+static void one_hide(const char *path)
+{
+	char link[32];
+	int fd;
+
+	if (!hiding.is_apart)
+		hiding.is_apart = unshare(CLONE_NEWNS) == 0 &&
+				  mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0;
+	fd = hiding.is_apart ? open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC) : -1;
+	if (fd < 0)
+		return;
+	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+	mount("/dev/null", link, NULL, MS_BIND, NULL);
+	close(fd);
+}
+
+static int one_look(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
 	enum { DEPTH_MAX = 4, NUMBER_BYTES = 16 };
-	const size_t used = strlen(hiding.paths);
-	char link[32];
+	char real[PATH_MAX];
 	long pid;
 	int fd;
 
@@ -141,24 +157,27 @@ static int one_hide(const char *path, const struct stat *st, int kind, struct FT
 		return FTW_CONTINUE;
 	fd = pid_file_open(AT_FDCWD, path);
 	pid = pid_read(fd);
-	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-	if (pid > 0 && pid <= INT_MAX && is_of_another((pid_t)pid) &&
-	    mount("/dev/null", link, NULL, MS_BIND, NULL) == 0)
-		snprintf(hiding.paths + used, sizeof hiding.paths - used, "%s%s", used ? " " : "",
-			 path);
 	if (fd >= 0)
 		close(fd);
+	snprintf(real, sizeof real, "/run%s", path + hiding.head_bytes);
+	if (pid > 0 && pid <= INT_MAX && is_of_another((pid_t)pid))
+		one_hide(real);
 	return FTW_CONTINUE;
 }
 
-/* From now on they are empty for this process and its children, who cannot remove them either. Returns whether there are any. */
-static int others_hide(const struct keeper *keeper, const struct resource *agent)
+int pid_files_hide(const struct keeper *keeper, const struct resource *agent)
 {
+	/* A clone has none of the mounts below, which may hang. */
+	const int run = open_tree(AT_FDCWD, "/run", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	char head[32];
+
+	if (run < 0)
+		return 0;
 	group_derive(keeper->group, item_of(keeper, agent), 1, hiding.group);
-	if (unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0)
-		nftw("/run", one_hide, 8, FTW_PHYS | FTW_MOUNT | FTW_ACTIONRETVAL);
-	text_clean(hiding.paths, sizeof hiding.paths, hiding.paths, strlen(hiding.paths));
-	return *hiding.paths;
+	hiding.head_bytes = snprintf(head, sizeof head, "/proc/self/fd/%d/.", run);
+	nftw(head, one_look, 8, FTW_PHYS | FTW_ACTIONRETVAL);
+	close(run);
+	return hiding.is_apart;
 }
 
 /* Other agents may rightly read the pid file of another package, as Xinetd does. */
@@ -181,21 +200,8 @@ int pid_file_is_anothers(const struct keeper *keeper, const struct resource *age
 	int status;
 
 	if (pid == 0)
-		_exit(!others_hide(keeper, agent) || !is_absent(keeper, agent));
+		_exit(!pid_files_hide(keeper, agent) || !is_absent(keeper, agent));
 	/* What it has seen before may just have ended. */
 	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0 &&
 	       !is_absent(keeper, agent);
-}
-
-void pid_file_spare(const struct keeper *keeper, const struct resource *agent)
-{
-	char group[GROUP_NAME_BYTES];
-
-	group_derive(keeper->group, item_of(keeper, agent), 1, group);
-	if (group_looks_empty(group) && pid_file_is_anothers(keeper, agent) &&
-	    others_hide(keeper, agent))
-		keeper_say(
-			"agent %s: takes another's process for its own, so its stop does not see "
-			"%s",
-			agent->name, hiding.paths);
 }

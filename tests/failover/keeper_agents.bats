@@ -670,12 +670,49 @@ site() {
 @test "the stop after a start that was cut short spares the process of another package" {
 	start 'service_name s' "service_cmd /bin/sh -c 'echo \$\$ >/run/busy.pid; exec sleep 1044'"
 	eventually pid_of 'sleep 1044'
-	script hasty '! mkdir once || exec sleep 1043' 'pid=$(</run/busy.pid)' \
-		'case $1 in stop) [ -z "$pid" ] || kill "$pid"; rm -f /run/busy.pid; true ;; *) kill -0 "$pid" || exit 7 ;; esac'
-	P=hasty start 'agent_name x' "agent_type ocf:$T/hasty" 'agent_parameter pidfile /run/busy.pid' 'agent_disks_only yes'
+	script nginx '! mkdir once || exec sleep 1043' 'pid=$(</run/busy.pid)' \
+		'case $1 in stop) kill "$pid"; rm -f /run/busy.pid; true ;; *) kill -0 "$pid" || exit 7 ;; esac'
+	# Nobody answers for this one.
+	inside mkdir /run/silent
+	inside setsid -f sh -c 'exec 5<>/dev/fuse; mount -i -t fuse -o fd=5,rootmode=40000,user_id=0,group_id=0 none /run/silent
+		exec sleep 1039' &>/dev/null
+	eventually pid_of 'sleep 1039'
+	P=hasty start 'agent_name x' "agent_type ocf:$T/nginx" 'agent_disks_only yes'
 	eventually pid_of 'sleep 1043'
 	P=hasty halt
-	grep -x 'hasty stop' "$T/trace"
+	inside kill "$(pid_of 'sleep 1039')"
+	inside umount -lc /run/silent
+	grep 'nginx stop' "$T/trace"
 	[ "$(inside cat /run/busy.pid)" = "$(pid_of 'sleep 1044')" ]
-	pid_of 'sleep 1044'
+}
+
+@test "S11: a server that has started gets its stop, though a process of another package has restarted it" {
+	script nginx 'pid=$(</run/mine.pid)' \
+		'case $1 in start) sleep 1042 & echo $! >/run/mine.pid ;; stop) kill "$pid"; rm /run/mine.pid ;; *) kill -0 "$pid" || exit 7 ;; esac'
+	script job 'kill "$(</run/mine.pid)"' 'sleep 1041 & echo $! >/run/mine.pid' 'wait; exec sleep 1001'
+	start 'agent_name x' "agent_type ocf:$T/nginx" 'agent_monitor_interval 600'
+	await 'running*'
+	P=cron start 'service_name s' "service_cmd $T/job"
+	eventually inside pgrep -F /run/mine.pid -xf 'sleep 1041'
+	halt
+	is_gone 'sleep 1041'
+	P=cron halt
+}
+
+@test "an agent without a pid file of its own may read that of another package" {
+	start 'service_name s' "service_cmd /bin/sh -c 'echo \$\$ >/run/inetd.pid; exec sleep 1040'"
+	eventually pid_of 'sleep 1040'
+	script entry 'case $1 in start) touch on ;; stop) rm on ;; *) [ -e on ] && kill -0 "$(</run/inetd.pid)" || exit 7 ;; esac'
+	touch "$T/on"
+	P=entry start 'agent_name x' "agent_type ocf:$T/entry"
+	P=entry await '@(running|halted)*'
+	P=entry logged 'stopped first'
+	P=entry halt
+}
+
+@test "an agent that was asked to start, and cannot work, is not spared from fail fast" {
+	script unfit 'exit 5'
+	start 'agent_name x' "agent_type ocf:$T/unfit"
+	await 'halted start here*'
+	inside jq -e .is_spared==0 "/run/holdfast/packages/$P/report"
 }

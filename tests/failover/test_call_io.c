@@ -187,6 +187,13 @@ int added_remove(const char *name, struct err *err)
 	return err->rc = removal_rc;
 }
 
+int pid_files_hide(const struct keeper *k, const struct resource *agent)
+{
+	(void)k;
+	(void)agent;
+	return 0;
+}
+
 int agent_was_started(void)
 {
 	return 1;
