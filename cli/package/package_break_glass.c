@@ -582,6 +582,10 @@ static int glass_break(struct admin *admin)
 	admin_say(admin, "warning",
 		  "Its file is the last that this node has seen. The cluster may have had a newer "
 		  "one. If that names other disks, stop here: it would run on old data.");
+	if (!package_may_run_on(&own, applied.conf.nodes[admin->self].name))
+		admin_say(admin, "warning",
+			  "This is not one of its nodes. Its names for disks and programs may mean "
+			  "something else here.");
 	if (applied.conf.nodes[admin->self].has_power)
 		admin_say(admin, "warning",
 			  "A node that has seen this one fail cuts this one's power when it comes "

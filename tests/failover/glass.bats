@@ -100,3 +100,14 @@ a_stays_out() { [[ $(on a lockd --by-hand take db 2>&1) == *'was ejected'* ]]; }
 	logged a 'nothing starts on a: package db runs by hand on a, from a file'
 	run ! on a pgrep -xf 'sleep 902'
 }
+
+@test "break-glass warns on a node that is not the package's" {
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node a -- sleep 901
+	eventually test -e "$NODES/b/state/packages/db.conf"
+	on a cmhaltcl -f
+	run -0 on b holdfast package break-glass --preview db
+	[[ $output == *'not one of its nodes'* ]]
+	run -0 on a holdfast package break-glass --preview db
+	[[ $output != *'not one of its nodes'* ]]
+}
