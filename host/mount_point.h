@@ -12,9 +12,10 @@
  * and nothing may be mounted on it yet. Returns 0, or -errno. */
 int mount_point_close(int folder);
 
-/* Replace the folder by a new one with the same owner, mode, extended attributes and immutability. It must be empty, and no mount point
- * here. Nobody can find the users of a detached mount, so end them first. Returns 0, or -errno.
- * The path always leads to a folder; a crash may leave an empty .holdfast-XXXXXX beside it. */
-int mount_point_replace(const char *point);
+/* Replace the folder by a new one with the same owner, mode, extended attributes and immutability. It must be no mount point here.
+ * It must be empty too, unless `moves_contents`; that is only for a path on which no user has a say.
+ * Nobody can find the users of a detached mount, so end them first. Returns 0, or -errno.
+ * The path always leads to a folder; a crash may leave .holdfast-XXXXXX beside it, with what has been moved. */
+int mount_point_replace(const char *point, int moves_contents);
 
 #endif

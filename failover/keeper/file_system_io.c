@@ -452,26 +452,47 @@ int file_system_fuse_end(const struct keeper *keeper, const struct resource *res
 		return 0;
 	keeper_say("%s: waits for its daemon of FUSE, which a mount on another path would keep",
 		   taken.point);
-	taken_copies_detach(&taken);
+	taken_copies_detach(&taken, 0);
 	program_await_end(group, 0, MONO_NEVER);
 	return 0;
 }
 
-/* This call has made a bind mount private. */
-static int has_isolated;
+/* The unmounts below a bind mount must not propagate, so neither does its own. S11: a sandbox of systemd then keeps a copy that no
+ * mount table shows, and that would hold the disk of the source. A stop may take several calls, so this leaves a mark. */
+static int isolation_note(const struct keeper *keeper, const struct resource *resource,
+			  const char *point)
+{
+	const int is_isolated = mounted_below(point);
 
-/* The unmounts below a bind mount must not propagate, so neither does its own. S11: a sandbox of systemd keeps a copy that no
- * mount table shows, and that would hold the disk of the source. */
+	if (is_isolated)
+		storage_mark_as(keeper, resource, "isolated", point, &(struct err){ 0 });
+	return is_isolated;
+}
+
+/* What is in the bare folder is out of use, unless the source lies there. */
+static int may_move_contents(const struct taken *taken)
+{
+	char source[PATH_MAX];
+
+	return taken->source[0] == '/' && realpath(taken->source, source) &&
+	       strcmp(source, taken->point) != 0 && !path_is_below(source, taken->point) &&
+	       !file_system_is_exposed(taken->point);
+}
+
 static int all_end(const struct keeper *keeper, const struct resource *resource,
 		   const struct taken *taken, struct err *err)
 {
-	const int leaves_copies = taken->has_copies &&
-				  (has_isolated || mounted_below(taken->point));
+	char text[8];
+	const int is_isolated = taken->has_copies &&
+				(isolation_note(keeper, resource, taken->point) ||
+				 storage_marked_as(keeper, resource, "isolated", text,
+						   sizeof text));
 
 	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err))
 		return err->rc;
-	if (leaves_copies)
-		taken_copies_detach(taken);
+	if (is_isolated)
+		taken_copies_detach(taken, may_move_contents(taken));
+	storage_unmark_as(keeper, resource, "isolated");
 	if (storage_caches_end(keeper, resource, err))
 		return err->rc;
 	storage_unmark(keeper, resource);
@@ -642,15 +663,16 @@ static int bind_end(const struct keeper *keeper, const struct resource *resource
 }
 
 /* The agent unmounts all that lies below. That would propagate to the mounts inside the source, which may be another package's. */
-static int bind_isolate(const char *directory, struct err *err)
+static int bind_isolate(const struct keeper *keeper, const struct resource *resource,
+			struct err *err)
 {
 	char point[PATH_MAX];
 
-	if (!realpath(directory, point) || !mounted_below(point))
+	if (!realpath(package_mount_point(resource), point) ||
+	    !isolation_note(keeper, resource, point))
 		return 0;
-	has_isolated = mount(NULL, point, NULL, MS_REC | MS_PRIVATE, NULL) == 0;
 	/* EINVAL: nothing is mounted there. */
-	if (has_isolated || errno == EINVAL)
+	if (mount(NULL, point, NULL, MS_REC | MS_PRIVATE, NULL) == 0 || errno == EINVAL)
 		return 0;
 	return err_set(err, RC_STATE, "run mount --make-rprivate on it", "%.200s: %s", point,
 		       strerror(errno));
@@ -667,8 +689,9 @@ int file_system_agent_stop_prepare(const struct keeper *keeper, const struct res
 		return 0;
 	if (options_bind(package_agent_setting(resource, "Filesystem", "options"))) {
 		if (!is_careful(resource))
-			return bind_end(keeper, resource, err) ?: bind_isolate(directory, err);
-		if (bind_isolate(directory, err))
+			return bind_end(keeper, resource, err)
+				       ?: bind_isolate(keeper, resource, err);
+		if (bind_isolate(keeper, resource, err))
 			return err->rc;
 	}
 	if (taken_read(keeper, resource, &taken))

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # propagation.bats - jails and containers around a package's mount. A stop ends those users who would cost the node, and no others.
+# shellcheck disable=SC2016
 
 bats_require_minimum_version 1.5.0
 load keeper
@@ -129,6 +130,7 @@ overlay_start() {
 # A sandbox of systemd keeps its old root where no mount table shows it, as a chroot does.
 @test "S11: a bind mount with a mount below it leaves no hidden copy that holds the disk" {
 	local device held bind force
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
 	folders
 	mkfs.ext4 -q "$T/disk" 4M
 	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
@@ -136,9 +138,13 @@ overlay_start() {
 	losetup --detach "/proc/self/fd/$held"
 	inside setsid -f unshare --mount --propagation slave perl -e "chroot '$R/jail'; chdir '/'; \$0 = 'sandbox'; sleep 900" &>/dev/null
 	eventually pid_of sandbox
+	there 'mkdir srv/other/old; echo kept >srv/other/old/file; touch srv/other/.dump'
+	# Its first stop fails after the unmount below.
+	script Filesystem '[ $1 != stop ] || [ $OCF_RESKEY_force_unmount = true ] || ! mkdir once ||' "{ umount $R/srv/other/sub; exit 1; }" \
+		'exec /usr/lib/ocf/resource.d/heartbeat/Filesystem "$@"'
 	for force in '' true safe; do
 		bind=("fs_name $R/srv/db/lost+found" "fs_directory $R/srv/other" 'fs_mount_opt "-o bind"')
-		[ -z "$force" ] || bind=('agent_name f' 'agent_type ocf:heartbeat:Filesystem'
+		[ -z "$force" ] || bind=('agent_name f' "agent_type ocf:$T/Filesystem"
 			'agent_parameter '{"device $R/srv/db/lost+found","directory $R/srv/other",'fstype none','options bind',"force_unmount $force"})
 		start "fs_name $device" "fs_directory $R/srv/db" "${bind[@]}"
 		await 'running*'
@@ -147,6 +153,18 @@ overlay_start() {
 		await '@(halted*ended|blocked)*'
 		[[ $(ask read) == 'halted none none'* ]]
 		[ ! -e "/sys/fs/ext4/${device##*/}" ]
+		there 'grep kept srv/other/old/file; test -e srv/other/.dump; ! ls -d srv/.holdfast*'
 	done
 	inside kill "$(pid_of sandbox)"
+}
+
+@test "a folder that is bound to itself stays as it is" {
+	local before
+	folders
+	before=$(there 'mkdir srv/db/sub; stat -c %i srv/db')
+	there 'mount --make-private srv'
+	bind_start srv/db srv/db
+	there 'mount -t tmpfs sub srv/db/sub'
+	halt
+	[ "$(there 'stat -c %i srv/db')" = "$before" ]
 }
