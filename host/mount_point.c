@@ -8,14 +8,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/fs.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+
+/* After sys/mount.h, with which it would clash. */
+#include <linux/fs.h>
 
 #include "host/trust.h"
 
@@ -78,28 +82,8 @@ static int attributes_copy(int from, int to)
 	return fchown(to, st.st_uid, st.st_gid) || fchmod(to, st.st_mode & 07777) ? -1 : fsync(to);
 }
 
-/* 0, or -1 with errno. It goes on after an error. */
-static int entries_move(int from, int to)
-{
-	const int fd = openat(from, ".", FOLDER_FLAGS);
-	DIR *folder = fd < 0 ? NULL : fdopendir(fd);
-	const struct dirent *it;
-	int error = folder ? 0 : errno;
-
-	while (folder && (it = readdir(folder)))
-		if (strcmp(it->d_name, ".") != 0 && strcmp(it->d_name, "..") != 0 &&
-		    renameat2(from, it->d_name, to, it->d_name, RENAME_NOREPLACE))
-			error = errno;
-	if (folder)
-		closedir(folder);
-	else if (fd >= 0)
-		close(fd);
-	errno = error;
-	return error ? -1 : 0;
-}
-
 /* Put the new folder `path` in the place of `name`. */
-static int folder_replace(int parent, const char *name, const char *path, int moves_contents)
+static int folder_replace(int parent, const char *name, const char *path)
 {
 	const int old = openat(parent, name, FOLDER_FLAGS);
 	const int fd = old < 0 ? -1 : open(path, FOLDER_FLAGS);
@@ -109,11 +93,8 @@ static int folder_replace(int parent, const char *name, const char *path, int mo
 
 	if (fresh && !is_fresh(fresh))
 		rc = -ESTALE;
-	else if (!fresh || attributes_copy(old, fd) || (moves_contents && entries_move(old, fd)) ||
-		 renameat(AT_FDCWD, path, parent, name))
+	else if (!fresh || attributes_copy(old, fd) || renameat(AT_FDCWD, path, parent, name))
 		rc = -errno;
-	if (rc && rc != -ESTALE && fresh && moves_contents)
-		entries_move(fd, old);
 	if (was_immutable)
 		immutable_set(rc ? old : fd, 1);
 	if (fresh)
@@ -125,7 +106,7 @@ static int folder_replace(int parent, const char *name, const char *path, int mo
 	return rc;
 }
 
-int mount_point_replace(const char *point, int moves_contents)
+int mount_point_replace(const char *point)
 {
 	const char *name;
 	char path[PATH_MAX];
@@ -135,9 +116,64 @@ int mount_point_replace(const char *point, int moves_contents)
 	if (parent < 0)
 		return -errno;
 	snprintf(path, sizeof path, "/proc/self/fd/%d/.holdfast-XXXXXX", parent);
-	rc = mkdtemp(path) ? folder_replace(parent, name, path, moves_contents) : -errno;
+	rc = mkdtemp(path) ? folder_replace(parent, name, path) : -errno;
 	if (rc)
 		rmdir(path);
 	close(parent);
+	return rc;
+}
+
+/* ---- bind mounts ---- */
+
+static int is_mount(const char *point)
+{
+	struct statx st;
+
+	return statx(AT_FDCWD, point, AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC, 0, &st) == 0 &&
+	       st.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+}
+
+static void bind_forget(struct mount_bind *bind)
+{
+	if (bind->space >= 0)
+		close(bind->space);
+	if (bind->root >= 0)
+		close(bind->root);
+	bind->space = bind->root = -1;
+}
+
+void mount_bind_begin(struct mount_bind *bind, const char *point)
+{
+	*bind = (struct mount_bind){ .point = point, .space = -1, .root = -1 };
+	if (!point || is_mount(point))
+		return;
+	bind->space = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+	bind->root = open("/", O_PATH | O_CLOEXEC);
+	if (bind->space < 0 || bind->root < 0 || unshare(CLONE_NEWNS))
+		bind_forget(bind);
+	else if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL))
+		mount_bind_end(bind, 0);
+}
+
+int mount_bind_end(struct mount_bind *bind, int keeps)
+{
+	int tree = -1, rc = 0;
+
+	if (bind->space < 0)
+		return 0;
+	if (keeps && is_mount(bind->point)) {
+		tree = open_tree(AT_FDCWD, bind->point,
+				 OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+		rc = tree < 0 ? -errno : 0;
+	}
+	/* S1: what it does from here on would not reach the machine. */
+	if (setns(bind->space, CLONE_NEWNS) || fchdir(bind->root) || chroot("."))
+		abort();
+	if (tree >= 0 && move_mount(tree, "", AT_FDCWD, bind->point,
+				    MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS))
+		rc = -errno;
+	if (tree >= 0)
+		close(tree);
+	bind_forget(bind);
 	return rc;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * mount_point.h - the bare folder under a mount: keep writers out of it, and detach its other mounts. Caller: the keeper.
+ * mount_point.h - the bare folder under a mount: keep writers out of it, bind to it, and detach its other mounts. Caller: the keeper.
  *
  * A user can keep a namespace without processes, and with it a copy of each mount. mounts.h does not find those.
  * But when a folder is replaced, the kernel detaches the mounts on it in all namespaces: mount_namespaces(7).
@@ -12,10 +12,23 @@
  * and nothing may be mounted on it yet. Returns 0, or -errno. */
 int mount_point_close(int folder);
 
-/* Replace the folder by a new one with the same owner, mode, extended attributes and immutability. It must be no mount point here.
- * It must be empty too, unless `moves_contents`; that is only for a path on which no user has a say.
- * Nobody can find the users of a detached mount, so end them first. Returns 0, or -errno.
- * The path always leads to a folder; a crash may leave .holdfast-XXXXXX beside it, with what has been moved. */
-int mount_point_replace(const char *point, int moves_contents);
+/* Replace the folder by a new one with the same owner, mode, extended attributes and immutability. It must be empty, and no mount point
+ * here. Nobody can find the users of a detached mount, so end them first. Returns 0, or -errno.
+ * The path always leads to a folder; a crash may leave an empty .holdfast-XXXXXX beside it. */
+int mount_point_replace(const char *point);
+
+/* A bind mount is born a peer of its source, and its copies in sandboxes as slaves of both. An unmount below it then takes
+ * the mount inside the source along. Made private first, it leaves those copies behind, which hold its disk.
+ * So it is made as a slave, in a mount namespace of its own, and only then attached here. */
+struct mount_bind {
+	const char *point;
+	int space, root; /* to return to; -1: it has not left */
+};
+
+/* This process, of one thread, and its new children go there. They stay here if `point` is NULL or mounted on, or if that fails. */
+void mount_bind_begin(struct mount_bind *bind, const char *point);
+
+/* Return, to the root folder. With `keeps`, bring along what was mounted on the point. Returns 0, or -errno if that is lost. */
+int mount_bind_end(struct mount_bind *bind, int keeps);
 
 #endif

@@ -244,6 +244,39 @@ int mounted_below(const char *point)
 	return table_read(point, 1, some) > 0;
 }
 
+long mounted_row_field(const struct mounted_row *row, const char *name)
+{
+	const char *at = strstr(row->options, name);
+
+	return at && at < row->rest ? strtol(at + strlen(name), NULL, 10) : 0;
+}
+
+int mounted_has_peers(const char *point)
+{
+	enum { GROUPS_MAX = 256 };
+	FILE *file = table_await();
+	struct mounted_row row = { 0 };
+	long groups[GROUPS_MAX];
+	size_t count = 0;
+	int has_peers = 0;
+
+	for (int wants_inside = 1; wants_inside >= 0; wants_inside--, rewind(file))
+		for (const char *at; (at = mounted_row_next(file, &row));) {
+			const long group = mounted_row_field(&row, " shared:");
+
+			if (!group ||
+			    wants_inside != (strcmp(at, point) == 0 || path_is_below(at, point)))
+				continue;
+			if (wants_inside && count < GROUPS_MAX)
+				groups[count++] = group;
+			for (size_t i = 0; !wants_inside && i < count; i++)
+				has_peers |= groups[i] == group;
+		}
+	free(row.line);
+	fclose(file);
+	return has_peers || count == GROUPS_MAX;
+}
+
 const struct mounted *mounted_visible(const char *point, const struct mounted *stack, size_t count)
 {
 	while (count--)

@@ -49,6 +49,9 @@ int mounted_thaw(int folder);
 /* Does a path inside this folder lead to a mount? */
 int mounted_below(const char *point);
 
+/* Is a mount on or below this folder the peer of one elsewhere? Unmounts below it would then reach that one. */
+int mounted_has_peers(const char *point);
+
 /* Is it a file system on this block device, or with this number? */
 int mounted_is_of(const struct mounted *mounted, const char *number);
 
@@ -61,6 +64,9 @@ struct mounted_row {
 
 /* Read the next row of a mount table, which may be NULL. Returns its point, decoded; NULL at the end. */
 const char *mounted_row_next(FILE *file, struct mounted_row *row);
+
+/* The number behind a name such as " shared:" or " master:"; 0: there is none. */
+long mounted_row_field(const struct mounted_row *row, const char *name);
 
 /* Decode "\040" and the like in a field of the mount table. */
 void mounted_path_decode(char *text);

@@ -127,7 +127,6 @@ void mounts_append(struct mounts *mounts, const struct mount *mount)
 static void mount_add(struct mounts *mounts, const struct space *space,
 		      const struct mounted_row *row)
 {
-	const char *shared = strstr(row->options, " shared:");
 	const struct mount *parent = NULL;
 
 	if (mounts->count == MOUNTS_MAX)
@@ -141,7 +140,7 @@ static void mount_add(struct mounts *mounts, const struct space *space,
 					       .space = *space,
 					       .point = row->words[4],
 					       .parent = parent,
-					       .is_shared = shared && shared < row->rest });
+					       .group = mounted_row_field(row, " shared:") });
 }
 
 FILE *mounts_table_open(pid_t pid)
@@ -306,7 +305,46 @@ static int is_of_device(const struct mounts *mounts, const struct mount *mount)
  * The mount of `only` may be such a bind itself. */
 static int has_foreign_peers(const struct mounts *mounts, const struct mount *mount)
 {
-	return !is_of_device(mounts, mount) && mount->is_shared;
+	return !is_of_device(mounts, mount) && mount->group;
+}
+
+/* Note the mounts whose group has a member there that is to stay. Returns 0 if the table cannot be read. */
+static int peers_note(const struct mounts *mounts, pid_t pid, char is_noted[MOUNTS_MAX])
+{
+	FILE *file = mounts_table_open(pid);
+	struct mounted_row row = { 0 };
+
+	if (!file)
+		return errno == ENOENT || errno == ESRCH || errno == EINVAL;
+	while (mounted_row_next(file, &row)) {
+		const long group = mounted_row_field(&row, " shared:");
+
+		if (group && !mount_find(mounts, strtol(row.words[0], NULL, 10)))
+			for (size_t i = 0; i < mounts->count; i++)
+				is_noted[i] |= mounts->all[i].group == group;
+	}
+	free(row.line);
+	fclose(file);
+	return 1;
+}
+
+/* Where all peers end anyway, the unmounts must propagate. Nothing else reaches the copies that a sandbox of systemd keeps
+ * under its root. */
+static void peers_judge(struct mounts *mounts)
+{
+	char is_noted[MOUNTS_MAX] = { 0 };
+	int is_needed = 0;
+
+	for (size_t i = 0; i < mounts->count; i++)
+		is_needed |= has_foreign_peers(mounts, &mounts->all[i]);
+	if (!is_needed || mounts->unread || !peers_note(mounts, getpid(), is_noted))
+		return;
+	for (size_t i = 0; i < mounts->spaces_count; i++)
+		if (!peers_note(mounts, mounts->spaces[i].pid, is_noted))
+			return;
+	for (size_t i = 0; i < mounts->count; i++)
+		if (!is_noted[i])
+			mounts->all[i].group = 0;
 }
 
 /* Stop propagation from a mount. One that is covered is reached through its parent. 0, or -1. */
@@ -563,6 +601,7 @@ size_t mounts_end(const char *number, const struct mounts_only *only, int signal
 	mounts = (struct mounts){ .number = number, .only = only };
 	mounts_processes_each(whole_space_look, &mounts);
 	mounts_processes_each(space_look, &mounts);
+	peers_judge(&mounts);
 	if (unmount_each(&mounts, 0, &round) && signal) {
 		const size_t first_tied = mounts.count;
 

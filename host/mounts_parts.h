@@ -25,8 +25,8 @@ struct mount {
 	char *point;
 	const struct mount *parent; /* not NULL: it is here only because it lies below that */
 	long tied_below; /* not 0: only because it is tied to another; the id of its parent */
-	int is_shared;	 /* unmounts below it propagate */
-	int error;	 /* of its unmount in this round */
+	long group; /* of its peers, to which unmounts below it propagate; 0: none that must be spared */
+	int error; /* of its unmount in this round */
 };
 
 struct mounts {

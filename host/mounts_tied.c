@@ -32,13 +32,6 @@ struct tables {
 	mono_t until;
 };
 
-static long field_read(const struct mounted_row *row, const char *name)
-{
-	const char *at = strstr(row->options, name);
-
-	return at && at < row->rest ? strtol(at + strlen(name), NULL, 10) : 0;
-}
-
 static void table_add(struct tables *tables, const struct space *space)
 {
 	FILE *file = mounts_table_open(space->pid);
@@ -57,8 +50,8 @@ static void table_add(struct tables *tables, const struct space *space)
 		tables->all[tables->count++] = (struct entry){
 			.id = strtol(row.words[0], NULL, 10),
 			.parent = strtol(row.words[1], NULL, 10),
-			.group = field_read(&row, " shared:"),
-			.master = field_read(&row, " master:"),
+			.group = mounted_row_field(&row, " shared:"),
+			.master = mounted_row_field(&row, " master:"),
 			.root = root,
 			.point = point,
 			.space = space,
@@ -118,7 +111,7 @@ static void child_tie(struct mounts *mounts, const struct tables *tables,
 			mounts_append(mounts, &(struct mount){ .id = it->id,
 							       .space = *it->space,
 							       .point = it->point,
-							       .is_shared = it->group != 0,
+							       .group = it->group,
 							       .tied_below = parent->id });
 	}
 }

@@ -17,6 +17,7 @@
 #include "failover/client/awake_io.h"
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/unit.h"
 #include "failover/package_names_wire.h"
@@ -490,6 +491,17 @@ int agent_was_started(void)
 	return was_started;
 }
 
+static int start_run(struct agent *agent, struct err *err)
+{
+	const struct resource *resource = agent->resource;
+	struct mount_bind bind;
+
+	was_started = 1;
+	bind_begin(&bind, package_agent_setting(resource, "Filesystem", "options"),
+		   package_mount_point(resource));
+	return bind_finish(&bind, agent_run(agent, "start", resource->start_ms, 0, err), err);
+}
+
 static int agent_start(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
@@ -505,8 +517,7 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 		return status == RC_UNSUPPORTED || status == NOT_UNDONE ? status : RC_STATE;
 	if (has_active_unit(&agent) && handover_undo(&agent, err) == NOT_UNDONE)
 		return NOT_UNDONE;
-	was_started = 1;
-	status = agent_run(&agent, "start", resource->start_ms, 0, err);
+	status = start_run(&agent, err);
 	if (has_active_unit(&agent))
 		return handover_undo(&agent, err);
 	if (status < 0)

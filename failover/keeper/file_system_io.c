@@ -452,31 +452,21 @@ int file_system_fuse_end(const struct keeper *keeper, const struct resource *res
 		return 0;
 	keeper_say("%s: waits for its daemon of FUSE, which a mount on another path would keep",
 		   taken.point);
-	taken_copies_detach(&taken, 0);
+	taken_copies_detach(&taken);
 	program_await_end(group, 0, MONO_NEVER);
 	return 0;
 }
 
-/* The unmounts below a bind mount must not propagate, so neither does its own. S11: a sandbox of systemd then keeps a copy that no
+/* The unmounts below a peer of its source must not propagate, so neither does its own. S11: a sandbox of systemd then keeps a copy that no
  * mount table shows, and that would hold the disk of the source. A stop may take several calls, so this leaves a mark. */
 static int isolation_note(const struct keeper *keeper, const struct resource *resource,
 			  const char *point)
 {
-	const int is_isolated = mounted_below(point);
+	const int is_isolated = mounted_below(point) && mounted_has_peers(point);
 
 	if (is_isolated)
 		storage_mark_as(keeper, resource, "isolated", point, &(struct err){ 0 });
 	return is_isolated;
-}
-
-/* What is in the bare folder is out of use, unless the source lies there. */
-static int may_move_contents(const struct taken *taken)
-{
-	char source[PATH_MAX];
-
-	return taken->source[0] == '/' && realpath(taken->source, source) &&
-	       strcmp(source, taken->point) != 0 && !path_is_below(source, taken->point) &&
-	       !file_system_is_exposed(taken->point);
 }
 
 static int all_end(const struct keeper *keeper, const struct resource *resource,
@@ -491,7 +481,7 @@ static int all_end(const struct keeper *keeper, const struct resource *resource,
 	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err))
 		return err->rc;
 	if (is_isolated)
-		taken_copies_detach(taken, may_move_contents(taken));
+		taken_copies_detach(taken);
 	storage_unmark_as(keeper, resource, "isolated");
 	if (storage_caches_end(keeper, resource, err))
 		return err->rc;

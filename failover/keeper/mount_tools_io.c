@@ -76,6 +76,23 @@ int fsck_run(const struct resource *resource, const char *source, struct err *er
 	return status < 0 ? status : 0;
 }
 
+void bind_begin(struct mount_bind *bind, const char *options, const char *directory)
+{
+	const int is_plain = options_bind(options) && !strstr(options, "shared") &&
+			     !strstr(options, "unbindable");
+
+	mount_bind_begin(bind, is_plain ? directory : NULL);
+}
+
+int bind_finish(struct mount_bind *bind, int status, struct err *err)
+{
+	const int rc = mount_bind_end(bind, status == 0);
+
+	return rc ? err_set(err, RC_STATE, "see dmesg", "%.200s: cannot attach the bind mount: %s",
+			    bind->point, strerror(-rc))
+		  : status;
+}
+
 int mount_run(const struct keeper *keeper, const struct resource *resource, const char *source,
 	      const char *handle, struct err *err)
 {
@@ -90,12 +107,16 @@ int mount_run(const struct keeper *keeper, const struct resource *resource, cons
 		word_add(&command, "--no-canonicalize");
 	word_add(&command, source);
 	word_add(&command, handle ?: resource->fs.directory);
-	for (uint32_t tries = 0; keeper_run(command.argv, NULL, 0, err); tries++) {
+	for (uint32_t tries = 0;; tries++) {
+		struct mount_bind bind;
+
+		bind_begin(&bind, options, handle ? NULL : resource->fs.directory);
+		if (bind_finish(&bind, keeper_run(command.argv, NULL, 0, err), err) == 0)
+			return 0;
 		if (tries == keeper->package->mount_retries)
 			return err->rc;
 		clock_sleep_until(mono_add_ms(clock_now(), MOUNT_AGAIN_MS));
 	}
-	return 0;
 }
 
 /* S11: a lazy unmount would hide the users from the stop, and they would write on. */

@@ -2,12 +2,13 @@
  *
  * mount_tools_io.h - runs fsck, mount and umount with the options of a resource `fs_name`.
  *
- * Caller: file_system_io.c. Each call waits for its tool, and returns 0 or an rc with *err.
+ * Callers: file_system_io.c, and agent_io.c for bind mounts. Each call waits for its tool, and returns 0 or an rc with *err.
  */
 #ifndef HOLDFAST_MOUNT_TOOLS_IO_H
 #define HOLDFAST_MOUNT_TOOLS_IO_H
 
 #include "failover/keeper/resource.h"
+#include "host/mount_point.h"
 
 enum { MOUNT_AGAIN_MS = 1000 }; /* between the tries of fs_mount_retry_count */
 
@@ -20,5 +21,10 @@ int mount_run(const struct keeper *keeper, const struct resource *resource, cons
 
 /* Once, and never lazily. */
 int umount_run(const struct resource *resource, const char *point, struct err *err);
+
+/* Around a program that mounts with these options, which may be NULL. A bind mount becomes a slave of its source, unless they ask
+ * for more. The second passes the program's `status` on, or returns RC_STATE. */
+void bind_begin(struct mount_bind *bind, const char *options, const char *directory);
+int bind_finish(struct mount_bind *bind, int status, struct err *err);
 
 #endif

@@ -245,7 +245,7 @@ static enum remains remains_end(const struct taken *taken, int signal, enum moun
 	return REMAINS_MOUNTS;
 }
 
-int taken_copies_detach(const struct taken *taken, int moves_contents)
+int taken_copies_detach(const struct taken *taken)
 {
 	struct mounted stack[MOUNTED_MAX];
 	int rc;
@@ -254,7 +254,7 @@ int taken_copies_detach(const struct taken *taken, int moves_contents)
 		return 0;
 	if (taken->has_no_folder)
 		return 1;
-	rc = mount_point_replace(taken->point, moves_contents);
+	rc = mount_point_replace(taken->point);
 	if (rc)
 		keeper_say("%s: cannot be made anew, to detach it in other mount namespaces: %s; "
 			   "keep it empty, and the folder above it writable",
@@ -341,12 +341,12 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 								     : MOUNTS_COMING;
 		if (round + SUSPICIOUS_ROUNDS == rounds || round + DETACHED_ROUNDS == rounds)
 			mounts_searches_await();
-		if (search == MOUNTS_HIDDEN || (has_spared && taken_copies_detach(taken, 0))) {
+		if (search == MOUNTS_HIDDEN || (has_spared && taken_copies_detach(taken))) {
 			mounts_spare(NULL);
 			has_spared = 0;
 		}
 		if (round + DETACHED_ROUNDS == rounds)
-			taken_copies_detach(taken, 0);
+			taken_copies_detach(taken);
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
 	return 0;

@@ -72,8 +72,7 @@ const struct mounted *taken_find(const struct taken *taken, const struct mounted
 /* End all its mounts and their users, the mildest way first. RC_BUSY: it stays in use. */
 int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err);
 
-/* A user can keep a copy of the mount in a namespace that has no process. Returns 0 while it is too early to try.
- * `moves_contents`: as for mount_point_replace(). */
-int taken_copies_detach(const struct taken *taken, int moves_contents);
+/* A user can keep a copy of the mount in a namespace that has no process. Returns 0 while it is too early to try. */
+int taken_copies_detach(const struct taken *taken);
 
 #endif

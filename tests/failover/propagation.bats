@@ -128,43 +128,57 @@ overlay_start() {
 }
 
 # A sandbox of systemd keeps its old root where no mount table shows it, as a chroot does.
-@test "S11: a bind mount with a mount below it leaves no hidden copy that holds the disk" {
+# binds_end OPTIONS: by fs_name and by the agent, from a disk, with a mount inside the source
+binds_end() {
 	local device held bind force
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
-	folders
 	mkfs.ext4 -q "$T/disk" 4M
 	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
 	exec {held}<"$device"
 	losetup --detach "/proc/self/fd/$held"
-	inside setsid -f unshare --mount --propagation slave perl -e "chroot '$R/jail'; chdir '/'; \$0 = 'sandbox'; sleep 900" &>/dev/null
-	eventually pid_of sandbox
-	there 'mkdir srv/other/old; echo kept >srv/other/old/file; touch srv/other/.dump'
-	# Its first stop fails after the unmount below.
+	inside setsid -f unshare --mount --propagation slave perl -e "chroot '$R/jail'; chdir '/'; \$0 = '$P'; sleep 900" &>/dev/null
+	eventually pid_of "$P"
+	# With safe its first stop fails, after the unmount below.
 	script Filesystem '[ $1 != stop ] || [ $OCF_RESKEY_force_unmount = true ] || ! mkdir once ||' "{ umount $R/srv/other/sub; exit 1; }" \
 		'exec /usr/lib/ocf/resource.d/heartbeat/Filesystem "$@"'
 	for force in '' true safe; do
-		bind=("fs_name $R/srv/db/lost+found" "fs_directory $R/srv/other" 'fs_mount_opt "-o bind"')
+		bind=("fs_name $R/srv/db/lost+found" "fs_directory $R/srv/other" "fs_mount_opt \"-o $1\"")
 		[ -z "$force" ] || bind=('agent_name f' "agent_type ocf:$T/Filesystem"
-			'agent_parameter '{"device $R/srv/db/lost+found","directory $R/srv/other",'fstype none','options bind',"force_unmount $force"})
-		start "fs_name $device" "fs_directory $R/srv/db" "${bind[@]}"
+			'agent_parameter '{"device $R/srv/db/lost+found","directory $R/srv/other",'fstype none',"options $1","force_unmount $force"})
+		start "fs_name $device" "fs_directory $R/srv/db"
 		await 'running*'
-		there 'mount --mkdir -t tmpfs sub srv/db/lost+found/sub'
+		P=$P-bind start "${bind[@]}" 'dependency_name d' "dependency_condition $P = up"
+		P=$P-bind await 'running*'
+		there 'mount --mkdir -t tmpfs sub srv/db/lost+found/sub; mountpoint srv/other/sub'
+		P=$P-bind halt
+		there 'mountpoint srv/db/lost+found/sub; ! mountpoint srv/other'
 		ask tell halted
 		await '@(halted*ended|blocked)*'
 		[[ $(ask read) == 'halted none none'* ]]
 		[ ! -e "/sys/fs/ext4/${device##*/}" ]
-		there 'grep kept srv/other/old/file; test -e srv/other/.dump; ! ls -d srv/.holdfast*'
 	done
-	inside kill "$(pid_of sandbox)"
+	inside kill "$(pid_of "$P")"
 }
 
-@test "a folder that is bound to itself stays as it is" {
-	local before
+@test "S11: a bind mount with a mount below it leaves no hidden copy that holds the disk" {
 	folders
-	before=$(there 'mkdir srv/db/sub; stat -c %i srv/db')
-	there 'mount --make-private srv'
-	bind_start srv/db srv/db
-	there 'mount -t tmpfs sub srv/db/sub'
+	there 'touch srv/other/index.html'
+	binds_end bind
+}
+
+@test "S11: nor does one that was asked to be shared, if its bare folder is empty" {
+	folders
+	binds_end bind,shared
+}
+
+@test "a bind mount keeps its options, and what is mounted inside it does not reach its source" {
+	folders
+	there 'mkdir -p srv/other/in srv/other/sub; mount -t tmpfs sub srv/other/sub'
+	start "fs_name $R/srv/other" "fs_directory $R/srv/db" 'fs_mount_opt "-o rbind,ro,nosuid"' \
+		'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $R/srv/db/in"
+	await 'running*'
+	[[ $(there 'findmnt -no VFS-OPTIONS srv/db') == ro,nosuid* ]]
+	there 'mountpoint srv/db/sub; mountpoint srv/db/in; ! mountpoint srv/other/in'
 	halt
-	[ "$(there 'stat -c %i srv/db')" = "$before" ]
+	there 'mountpoint srv/other/sub; ! mountpoint srv/db'
 }
