@@ -142,9 +142,11 @@ static void bind_forget(struct mount_bind *bind)
 	bind->space = bind->root = -1;
 }
 
-void mount_bind_begin(struct mount_bind *bind, const char *point)
+void mount_bind_begin(struct mount_bind *bind, const char *point, int is_slave)
 {
-	*bind = (struct mount_bind){ .point = point, .space = -1, .root = -1 };
+	*bind = (struct mount_bind){
+		.point = point, .is_slave = is_slave, .space = -1, .root = -1
+	};
 	if (!point || is_mount(point))
 		return;
 	bind->space = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
@@ -162,8 +164,9 @@ int mount_bind_end(struct mount_bind *bind, int keeps)
 	if (bind->space < 0)
 		return 0;
 	if (keeps && is_mount(bind->point)) {
-		tree = open_tree(AT_FDCWD, bind->point,
-				 OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+		if (bind->is_slave || !mount(NULL, bind->point, NULL, MS_REC | MS_PRIVATE, NULL))
+			tree = open_tree(AT_FDCWD, bind->point,
+					 OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
 		rc = tree < 0 ? -errno : 0;
 	}
 	/* S1: what it does from here on would not reach the machine. */

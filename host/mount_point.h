@@ -19,14 +19,15 @@ int mount_point_replace(const char *point);
 
 /* A bind mount is born a peer of its source, and its copies in sandboxes as slaves of both. An unmount below it then takes
  * the mount inside the source along. Made private first, it leaves those copies behind, which hold its disk.
- * So it is made as a slave, in a mount namespace of its own, and only then attached here. */
+ * So it is made in a mount namespace of its own, cut off from its source, and only then attached here. */
 struct mount_bind {
 	const char *point;
+	int is_slave;	 /* mounts inside the source still reach it, and may cover others there */
 	int space, root; /* to return to; -1: it has not left */
 };
 
 /* This process, of one thread, and its new children go there. They stay here if `point` is NULL or mounted on, or if that fails. */
-void mount_bind_begin(struct mount_bind *bind, const char *point);
+void mount_bind_begin(struct mount_bind *bind, const char *point, int is_slave);
 
 /* Return, to the root folder. With `keeps`, bring along what was mounted on the point. Returns 0, or -errno if that is lost. */
 int mount_bind_end(struct mount_bind *bind, int keeps);

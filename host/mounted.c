@@ -251,30 +251,38 @@ long mounted_row_field(const struct mounted_row *row, const char *name)
 	return at && at < row->rest ? strtol(at + strlen(name), NULL, 10) : 0;
 }
 
+static int ids_have(const long *ids, size_t count, long id)
+{
+	while (count && ids[count - 1] != id)
+		count--;
+	return count > 0;
+}
+
 int mounted_has_peers(const char *point)
 {
-	enum { GROUPS_MAX = 256 };
+	enum { IDS_MAX = 1024 };
 	FILE *file = table_await();
 	struct mounted_row row = { 0 };
-	long groups[GROUPS_MAX];
-	size_t count = 0;
+	long parents[IDS_MAX], groups[IDS_MAX];
+	size_t parents_count = 0, groups_count = 0;
 	int has_peers = 0;
+	const char *at;
 
-	for (int wants_inside = 1; wants_inside >= 0; wants_inside--, rewind(file))
-		for (const char *at; (at = mounted_row_next(file, &row));) {
-			const long group = mounted_row_field(&row, " shared:");
+	while (parents_count < IDS_MAX && (at = mounted_row_next(file, &row)))
+		if (path_is_below(at, point))
+			parents[parents_count++] = strtol(row.words[1], NULL, 10);
+	for (rewind(file); groups_count < IDS_MAX && mounted_row_next(file, &row);)
+		if (ids_have(parents, parents_count, strtol(row.words[0], NULL, 10)))
+			groups[groups_count++] = mounted_row_field(&row, " shared:");
+	for (rewind(file); (at = mounted_row_next(file, &row));) {
+		const long group = mounted_row_field(&row, " shared:");
 
-			if (!group ||
-			    wants_inside != (strcmp(at, point) == 0 || path_is_below(at, point)))
-				continue;
-			if (wants_inside && count < GROUPS_MAX)
-				groups[count++] = group;
-			for (size_t i = 0; !wants_inside && i < count; i++)
-				has_peers |= groups[i] == group;
-		}
+		has_peers |= group && ids_have(groups, groups_count, group) &&
+			     strcmp(at, point) != 0 && !path_is_below(at, point);
+	}
 	free(row.line);
 	fclose(file);
-	return has_peers || count == GROUPS_MAX;
+	return has_peers || parents_count == IDS_MAX;
 }
 
 const struct mounted *mounted_visible(const char *point, const struct mounted *stack, size_t count)

@@ -49,7 +49,7 @@ int mounted_thaw(int folder);
 /* Does a path inside this folder lead to a mount? */
 int mounted_below(const char *point);
 
-/* Is a mount on or below this folder the peer of one elsewhere? Unmounts below it would then reach that one. */
+/* Would an unmount below this folder reach a mount elsewhere, through a peer of its parent? */
 int mounted_has_peers(const char *point);
 
 /* Is it a file system on this block device, or with this number? */

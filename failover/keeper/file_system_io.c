@@ -33,6 +33,7 @@
 #include "host/device.h"
 #include "host/mount_point.h"
 #include "host/mounted.h"
+#include "host/mounts.h"
 #include "host/trust.h"
 
 /* ---- what it is ---- */
@@ -480,7 +481,7 @@ static int all_end(const struct keeper *keeper, const struct resource *resource,
 
 	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err))
 		return err->rc;
-	if (is_isolated)
+	if (is_isolated || (taken->has_copies && mounts_have_isolated()))
 		taken_copies_detach(taken);
 	storage_unmark_as(keeper, resource, "isolated");
 	if (storage_caches_end(keeper, resource, err))

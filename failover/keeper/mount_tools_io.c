@@ -78,10 +78,9 @@ int fsck_run(const struct resource *resource, const char *source, struct err *er
 
 void bind_begin(struct mount_bind *bind, const char *options, const char *directory)
 {
-	const int is_plain = options_bind(options) && !strstr(options, "shared") &&
-			     !strstr(options, "unbindable");
+	const int is_plain = options && options_bind(options) && !strstr(options, "shared");
 
-	mount_bind_begin(bind, is_plain ? directory : NULL);
+	mount_bind_begin(bind, is_plain ? directory : NULL, is_plain && strstr(options, "slave"));
 }
 
 int bind_finish(struct mount_bind *bind, int status, struct err *err)

@@ -22,8 +22,8 @@ int mount_run(const struct keeper *keeper, const struct resource *resource, cons
 /* Once, and never lazily. */
 int umount_run(const struct resource *resource, const char *point, struct err *err);
 
-/* Around a program that mounts with these options, which may be NULL. A bind mount becomes a slave of its source, unless they ask
- * for more. The second passes the program's `status` on, or returns RC_STATE. */
+/* Around a program that mounts with these options, which may be NULL. A bind mount is cut off from its source, unless they say
+ * "slave" or "shared". The second passes the program's `status` on, or returns RC_STATE. */
 void bind_begin(struct mount_bind *bind, const char *options, const char *directory);
 int bind_finish(struct mount_bind *bind, int status, struct err *err);
 

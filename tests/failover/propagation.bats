@@ -128,7 +128,7 @@ overlay_start() {
 }
 
 # A sandbox of systemd keeps its old root where no mount table shows it, as a chroot does.
-# binds_end OPTIONS: by fs_name and by the agent, from a disk, with a mount inside the source
+# binds_end OPTIONS SCRIPT: by fs_name and by the agent, from a disk. The script mounts below it.
 binds_end() {
 	local device held bind force
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
@@ -147,9 +147,10 @@ binds_end() {
 			'agent_parameter '{"device $R/srv/db/lost+found","directory $R/srv/other",'fstype none',"options $1","force_unmount $force"})
 		start "fs_name $device" "fs_directory $R/srv/db"
 		await 'running*'
-		P=$P-bind start "${bind[@]}" 'dependency_name d' "dependency_condition $P = up"
+		bind+=('dependency_name d' "dependency_condition $P = up")
+		P=$P-bind start "${bind[@]}"
 		P=$P-bind await 'running*'
-		there 'mount --mkdir -t tmpfs sub srv/db/lost+found/sub; mountpoint srv/other/sub'
+		there "mount --mkdir -t tmpfs sub srv/db/lost+found/sub; $2"
 		P=$P-bind halt
 		there 'mountpoint srv/db/lost+found/sub; ! mountpoint srv/other'
 		ask tell halted
@@ -163,22 +164,30 @@ binds_end() {
 @test "S11: a bind mount with a mount below it leaves no hidden copy that holds the disk" {
 	folders
 	there 'touch srv/other/index.html'
-	binds_end bind
+	binds_end bind,unbindable 'mount --bind srv/db srv/other/sub'
+	binds_end bind,slave 'mountpoint srv/other/sub'
 }
 
 @test "S11: nor does one that was asked to be shared, if its bare folder is empty" {
 	folders
-	binds_end bind,shared
+	binds_end bind,shared 'mountpoint srv/other/sub'
 }
 
-@test "a bind mount keeps its options, and what is mounted inside it does not reach its source" {
+@test "S11: nor one that has a peer in a container" {
 	folders
-	there 'mkdir -p srv/other/in srv/other/sub; mount -t tmpfs sub srv/other/sub'
+	binds_end bind "mount -t tmpfs own srv/other/sub; mount -t tmpfs --make-private cell inner; mkdir -p inner/volume
+		unshare --mount --propagation unchanged sh -ec 'mount --rbind srv/other inner/volume; setsid -f sleep 20' >/dev/null 2>&1"
+}
+
+@test "a bind mount keeps its options, and no later mount passes between it and its source" {
+	folders
+	there 'mkdir -p srv/other/in/deep srv/other/sub; mount -t tmpfs sub srv/other/sub'
 	start "fs_name $R/srv/other" "fs_directory $R/srv/db" 'fs_mount_opt "-o rbind,ro,nosuid"' \
-		'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $R/srv/db/in"
+		'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $R/srv/db/in/deep"
 	await 'running*'
 	[[ $(there 'findmnt -no VFS-OPTIONS srv/db') == ro,nosuid* ]]
-	there 'mountpoint srv/db/sub; mountpoint srv/db/in; ! mountpoint srv/other/in'
+	there 'mountpoint srv/db/sub; mountpoint srv/db/in/deep; ! mountpoint srv/other/in/deep'
+	there 'touch srv/db/in/deep/row; mount -t tmpfs cover srv/other/in; test -e srv/db/in/deep/row'
 	halt
 	there 'mountpoint srv/other/sub; ! mountpoint srv/db'
 }
