@@ -587,13 +587,6 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 	return has_stayed;
 }
 
-static int has_isolated;
-
-int mounts_have_isolated(void)
-{
-	return has_isolated;
-}
-
 size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
 		  enum mounts_search search)
 {
@@ -609,9 +602,6 @@ size_t mounts_end(const char *number, const struct mounts_only *only, int signal
 	mounts_processes_each(whole_space_look, &mounts);
 	mounts_processes_each(space_look, &mounts);
 	peers_judge(&mounts);
-	for (size_t i = 0; i < mounts.count; i++)
-		has_isolated |= mounts.all[i].parent &&
-				has_foreign_peers(&mounts, mounts.all[i].parent);
 	if (unmount_each(&mounts, 0, &round) && signal) {
 		const size_t first_tied = mounts.count;
 

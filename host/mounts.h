@@ -46,9 +46,6 @@ struct mounts_only {
 size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
 		  enum mounts_search search);
 
-/* Has that made a mount private in this process, to spare its peers? Copies that no table shows may be left of it. */
-int mounts_have_isolated(void);
-
 /* A copy that a user namespace has locked ends with all processes of its mount namespace. From now on mounts_end() first asks
  * this of one of them, and leaves them alone if it says so. NULL: it asks nobody. */
 void mounts_spare(int (*is_spared)(pid_t pid));

@@ -33,7 +33,6 @@
 #include "host/device.h"
 #include "host/mount_point.h"
 #include "host/mounted.h"
-#include "host/mounts.h"
 #include "host/trust.h"
 
 /* ---- what it is ---- */
@@ -355,14 +354,18 @@ static int point_find(const char *handle, char point[PATH_MAX])
 	return length > 0;
 }
 
-/* The stop of a package ends all mounts of its file systems, so also one that is bound to a folder there. */
-static int bound_check(const struct keeper *keeper, const struct resource *resource,
+/* The stop of a package ends all mounts of its file systems, so also one that is bound to a folder there.
+ * S11: but it misses the copy that rbind has made of a mount without a device. */
+static int bound_check(const struct keeper *keeper, const char *source, const char *options,
 		       struct err *err)
 {
 	char real[PATH_MAX], inside[PATH_MAX + 1];
 
-	if (!options_bind(resource->fs.mount_options) || !realpath(resource->name, real))
+	if (!options || !options_bind(options) || !realpath(source, real))
 		return 0;
+	if ((strstr(options, "rbind") || strstr(options, "-R")) && !strstr(options, "rslave") &&
+	    !strstr(options, "shared") && taken_inner_check(keeper, real, err))
+		return err->rc;
 	snprintf(inside, sizeof inside, "%s/", real);
 	return taken_outer_check(keeper, inside, err);
 }
@@ -384,7 +387,8 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (mounted_at(point, stack))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if (nesting_check(keeper, point, err) || bound_check(keeper, resource, err) ||
+	if (nesting_check(keeper, point, err) ||
+	    bound_check(keeper, resource->name, resource->fs.mount_options, err) ||
 	    source_resolve(keeper, resource->name, source, err) ||
 	    source_identity_check(keeper, resource->name, source, err) ||
 	    source_name_check(keeper, resource->name, err) ||
@@ -458,12 +462,12 @@ int file_system_fuse_end(const struct keeper *keeper, const struct resource *res
 	return 0;
 }
 
-/* The unmounts below a peer of its source must not propagate, so neither does its own. S11: a sandbox of systemd then keeps a copy that no
+/* The unmounts below a mount that has peers must not propagate, so neither does its own. S11: a sandbox of systemd then keeps a copy that no
  * mount table shows, and that would hold the disk of the source. A stop may take several calls, so this leaves a mark. */
 static int isolation_note(const struct keeper *keeper, const struct resource *resource,
 			  const char *point)
 {
-	const int is_isolated = mounted_below(point) && mounted_has_peers(point);
+	const int is_isolated = mounted_below(point);
 
 	if (is_isolated)
 		storage_mark_as(keeper, resource, "isolated", point, &(struct err){ 0 });
@@ -474,14 +478,14 @@ static int all_end(const struct keeper *keeper, const struct resource *resource,
 		   const struct taken *taken, struct err *err)
 {
 	char text[8];
-	const int is_isolated = taken->has_copies &&
+	const int is_isolated = !taken->number[0] &&
 				(isolation_note(keeper, resource, taken->point) ||
 				 storage_marked_as(keeper, resource, "isolated", text,
 						   sizeof text));
 
 	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err))
 		return err->rc;
-	if (is_isolated || (taken->has_copies && mounts_have_isolated()))
+	if (is_isolated)
 		taken_copies_detach(taken);
 	storage_unmark_as(keeper, resource, "isolated");
 	if (storage_caches_end(keeper, resource, err))
@@ -577,6 +581,8 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 		return err_set(err, RC_UNSUPPORTED, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
 	if ((!count && nesting_check(keeper, point, err)) ||
+	    bound_check(keeper, device, package_agent_setting(resource, "Filesystem", "options"),
+			err) ||
 	    (is_device && device_prepare(keeper, resource, device, source, err)))
 		return err->rc;
 	folder = trust_folder_open(point, 0, NULL, err);
@@ -660,7 +666,7 @@ static int bind_isolate(const struct keeper *keeper, const struct resource *reso
 	char point[PATH_MAX];
 
 	if (!realpath(package_mount_point(resource), point) ||
-	    !isolation_note(keeper, resource, point))
+	    !isolation_note(keeper, resource, point) || !mounted_has_peers(point))
 		return 0;
 	/* EINVAL: nothing is mounted there. */
 	if (mount(NULL, point, NULL, MS_REC | MS_PRIVATE, NULL) == 0 || errno == EINVAL)

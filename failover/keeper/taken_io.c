@@ -110,7 +110,8 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 }
 
 /* The rules across packages compare the paths as they are written, and a link leads past them. */
-int taken_outer_check(const struct keeper *keeper, const char *point, struct err *err)
+static int others_check(const struct keeper *keeper, const char *point, int is_inner,
+			struct err *err)
 {
 	char pattern[PATH_MAX], text[PATH_MAX];
 	glob_t marks;
@@ -120,20 +121,31 @@ int taken_outer_check(const struct keeper *keeper, const char *point, struct err
 		return 0;
 	for (size_t i = 0; rc == 0 && i < marks.gl_pathc; i++) {
 		const ssize_t got = readlink(marks.gl_pathv[i], text, sizeof text - 1);
-		const char *other = basename(dirname(marks.gl_pathv[i])), *outer;
+		const char *other = basename(dirname(marks.gl_pathv[i])), *its;
 
 		text[got > 0 ? got : 0] = '\0';
-		outer = strrchr(text, '\n');
-		if (outer && *++outer == '/' && path_is_below(point, outer) &&
+		its = strrchr(text, '\n');
+		if (its && *++its == '/' &&
+		    (is_inner ? path_is_below(its, point) : path_is_below(point, its)) &&
 		    !package_runs_with(keeper->package, other))
-			rc = err_set(
-				err, RC_UNSUPPORTED,
-				"let it depend on that package, with same_node",
-				"%.200s: lies in %.200s of package %s, whose stop would end it",
-				point, outer, other);
+			rc = err_set(err, RC_UNSUPPORTED,
+				     "let it depend on that package, with same_node",
+				     "%.200s: %s %.200s of package %s, whose stop would %s", point,
+				     is_inner ? "contains" : "lies in", its, other,
+				     is_inner ? "miss the copy of rbind" : "end it");
 	}
 	globfree(&marks);
 	return rc;
+}
+
+int taken_outer_check(const struct keeper *keeper, const char *point, struct err *err)
+{
+	return others_check(keeper, point, 0, err);
+}
+
+int taken_inner_check(const struct keeper *keeper, const char *point, struct err *err)
+{
+	return others_check(keeper, point, 1, err);
 }
 
 /* S11: the name may be a link that is gone, or leads elsewhere by now. The number stays while a mount has the device. */

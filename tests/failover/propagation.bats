@@ -191,3 +191,39 @@ binds_end() {
 	halt
 	there 'mountpoint srv/other/sub; ! mountpoint srv/db'
 }
+
+@test "S11: no rbind copies the mount of another package, unless it depends on that" {
+	local view
+	folders
+	there 'mkdir srv/db/data'
+	bind_start source srv/db/data
+	for view in "fs_name $R/srv/db|fs_directory $R/srv/other|fs_mount_opt \"-o rbind\"" \
+		"agent_name f|agent_type ocf:heartbeat:Filesystem$(printf '|agent_parameter %s' "device $R/srv/db" "directory $R/srv/other" 'fstype none' 'options rbind')"; do
+		P=view start "${view//|/$'\n'}"
+		P=view await '@(running|halted*ended)*'
+		[[ $(P=view ask read) == 'halted start here'*'miss the copy of rbind'* ]]
+	done
+	view=("fs_name $R/srv/db" "fs_directory $R/srv/other" 'fs_mount_opt "-o rbind"' 'dependency_name d' "dependency_condition $P = up")
+	P=view start "${view[@]}"
+	P=view await 'running*'
+	P=view halt
+	there 'mountpoint srv/db/data'
+}
+
+@test "S11: a peer of the disk inside a tmpfs leaves no hidden copy" {
+	local device held
+	folders
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "/proc/self/fd/$held"
+	inside setsid -f unshare --mount --propagation slave perl -e "chroot '$R/jail'; chdir '/'; \$0 = 'cell'; sleep 900" &>/dev/null
+	eventually pid_of cell
+	start "fs_name $device" "fs_directory $R/srv/db" 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $R/srv/other"
+	await 'running*'
+	there 'mount --mkdir -t tmpfs sub srv/db/cache; mount --mkdir --rbind srv/db srv/other/db'
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted none none'* ]]
+	inside kill "$(pid_of cell)"
+}
