@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * pid_file_io.c - pid files that name the wrong process. Callers: agent_io.c, stray_io.c.
+ * pid_file_io.c - pid files that name the wrong process. Callers: agent_io.c, call_io.c, stray_io.c.
  *
  * An agent would take that process for its daemon, and stop it. After a takeover a file on the shared disk may name any
  * process here. So agents have to keep theirs on the node. PostgreSQL cannot, and its file is checked instead.
