@@ -88,11 +88,25 @@ int options_are_read_only(const char *list)
 	return last_of(list, reads) > last_of(list, writes);
 }
 
+int options_bind_recursively(const char *list)
+{
+	return last_of(list, (const char *const[]){ "rbind", "--rbind", "-R", NULL }) != 0;
+}
+
 int options_bind(const char *list)
 {
-	static const char *const words[] = {
-		"bind", "rbind", "--bind", "--rbind", "-B", "-R", NULL
-	};
+	return options_bind_recursively(list) ||
+	       last_of(list, (const char *const[]){ "bind", "--bind", "-B", NULL });
+}
 
-	return last_of(list, words) != 0;
+enum bind_propagation options_propagation(const char *list)
+{
+	static const char *const shared[] = { "shared", "rshared", "--make-shared",
+					      "--make-rshared", NULL };
+	static const char *const slave[] = { "slave", "rslave", "--make-slave", "--make-rslave",
+					     NULL };
+
+	return last_of(list, shared)  ? BIND_SHARED
+	       : last_of(list, slave) ? BIND_SLAVE
+				      : BIND_PRIVATE;
 }

@@ -48,17 +48,37 @@ int mount_point_close(int folder)
 	return rc < 0 ? rc : 0;
 }
 
+/* With . and .., and at most 3. */
+static int entries_count(DIR *folder)
+{
+	int entries = 0;
+
+	while (entries <= 2 && readdir(folder))
+		entries++;
+	return entries;
+}
+
+int mount_point_is_empty(int folder)
+{
+	const int fd = openat(folder, ".", FOLDER_FLAGS);
+	DIR *entries = fd < 0 ? NULL : fdopendir(fd);
+	const int is_empty = !entries || entries_count(entries) <= 2;
+
+	if (entries)
+		closedir(entries);
+	else if (fd >= 0)
+		close(fd);
+	return is_empty;
+}
+
 /* The owner of the folder above can swap ours for another. None with contents may change its owner. */
 static int is_fresh(DIR *folder)
 {
 	struct stat st;
-	int entries = 0;
 
 	if (fstat(dirfd(folder), &st) || st.st_uid != geteuid() || st.st_mode & (S_IRWXG | S_IRWXO))
 		return 0;
-	while (entries <= 2 && readdir(folder))
-		entries++;
-	return entries == 2;
+	return entries_count(folder) == 2;
 }
 
 /* 0, or -1 with errno. */
@@ -125,12 +145,16 @@ int mount_point_replace(const char *point)
 
 /* ---- bind mounts ---- */
 
+/* 1, 0, or -ENOSYS if the kernel does not tell. */
 static int is_mount(const char *point)
 {
 	struct statx st;
 
-	return statx(AT_FDCWD, point, AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC, 0, &st) == 0 &&
-	       st.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+	if (statx(AT_FDCWD, point, AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC, 0, &st))
+		return 0;
+	if (!(st.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT))
+		return -ENOSYS;
+	return (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
 static void bind_forget(struct mount_bind *bind)
@@ -142,19 +166,25 @@ static void bind_forget(struct mount_bind *bind)
 	bind->space = bind->root = -1;
 }
 
-void mount_bind_begin(struct mount_bind *bind, const char *point, int is_slave)
+int mount_bind_begin(struct mount_bind *bind, const char *point, int is_slave)
 {
+	int rc = point ? is_mount(point) : 1;
+
 	*bind = (struct mount_bind){
 		.point = point, .is_slave = is_slave, .space = -1, .root = -1
 	};
-	if (!point || is_mount(point))
-		return;
+	if (rc)
+		return rc < 0 ? rc : 0;
 	bind->space = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
 	bind->root = open("/", O_PATH | O_CLOEXEC);
-	if (bind->space < 0 || bind->root < 0 || unshare(CLONE_NEWNS))
+	if (bind->space < 0 || bind->root < 0 || unshare(CLONE_NEWNS)) {
+		rc = -errno;
 		bind_forget(bind);
-	else if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL))
+	} else if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL)) {
+		rc = -errno;
 		mount_bind_end(bind, 0);
+	}
+	return rc;
 }
 
 int mount_bind_end(struct mount_bind *bind, int keeps)

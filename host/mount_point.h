@@ -12,6 +12,9 @@
  * and nothing may be mounted on it yet. Returns 0, or -errno. */
 int mount_point_close(int folder);
 
+/* Has it no entry? 1 also if that cannot be read. `folder` may be of O_PATH. */
+int mount_point_is_empty(int folder);
+
 /* Replace the folder by a new one with the same owner, mode, extended attributes and immutability. It must be empty, and no mount point
  * here. Nobody can find the users of a detached mount, so end them first. Returns 0, or -errno.
  * The path always leads to a folder; a crash may leave an empty .holdfast-XXXXXX beside it. */
@@ -26,8 +29,9 @@ struct mount_bind {
 	int space, root; /* to return to; -1: it has not left */
 };
 
-/* This process, of one thread, and its new children go there. They stay here if `point` is NULL or mounted on, or if that fails. */
-void mount_bind_begin(struct mount_bind *bind, const char *point, int is_slave);
+/* This process, of one thread, and its new children go there. They stay here if `point` is NULL or mounted on.
+ * Returns 0, or -errno; then they stay too. -ENOSYS: Linux is older than 5.8. */
+int mount_bind_begin(struct mount_bind *bind, const char *point, int is_slave);
 
 /* Return, to the root folder. With `keeps`, bring along what was mounted on the point. Returns 0, or -errno if that is lost. */
 int mount_bind_end(struct mount_bind *bind, int keeps);

@@ -496,9 +496,10 @@ static int start_run(struct agent *agent, struct err *err)
 	const struct resource *resource = agent->resource;
 	struct mount_bind bind;
 
+	if (bind_begin(&bind, package_agent_setting(resource, "Filesystem", "options"),
+		       package_mount_point(resource), err))
+		return err->rc;
 	was_started = 1;
-	bind_begin(&bind, package_agent_setting(resource, "Filesystem", "options"),
-		   package_mount_point(resource));
 	return bind_finish(&bind, agent_run(agent, "start", resource->start_ms, 0, err), err);
 }
 

@@ -327,8 +327,10 @@ static int device_prepare(const struct keeper *keeper, const struct resource *re
 		       : source_identity_check(keeper, name, source, err);
 }
 
-/* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */
-static void bare_close(int folder, const char *point, const char *type, const char *source)
+/* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that.
+ * And the stop can detach the hidden copies of a shared bind mount only if the folder is empty. */
+static int bare_close(int folder, const char *point, const char *type, const char *source,
+		      const char *options, struct err *err)
 {
 	struct stat bare, found;
 	int rc;
@@ -337,12 +339,23 @@ static void bare_close(int folder, const char *point, const char *type, const ch
 	if (is_in_memory(type, source) ||
 	    (fstat(folder, &bare) == 0 && stat(source, &found) == 0 &&
 	     bare.st_dev == found.st_dev && bare.st_ino == found.st_ino))
-		return;
+		return 0;
+	if (!mount_point_is_empty(folder)) {
+		if (options_bind(options) && options_propagation(options) == BIND_SHARED)
+			return err_set(err, RC_UNSUPPORTED, "move its files away",
+				       "%.200s: is not empty, so a shared bind mount on it might "
+				       "never stop",
+				       point);
+		keeper_say("%s: is not empty, and the mount hides its files; move them away, for "
+			   "they can be written, and can keep a stop from freeing the disk",
+			   point);
+	}
 	rc = mount_point_close(folder);
 	if (rc)
 		keeper_say("%s: cannot be made immutable: %s; what is written there while nothing "
 			   "is mounted stays on this node",
 			   point, strerror(-rc));
+	return 0;
 }
 
 /* Returns 0 if the folder has no name any more. */
@@ -361,10 +374,10 @@ static int bound_check(const struct keeper *keeper, const char *source, const ch
 {
 	char real[PATH_MAX], inside[PATH_MAX + 1];
 
-	if (!options || !options_bind(options) || !realpath(source, real))
+	if (!options_bind(options) || !realpath(source, real))
 		return 0;
-	if ((strstr(options, "rbind") || strstr(options, "-R")) && !strstr(options, "rslave") &&
-	    !strstr(options, "shared") && taken_inner_check(keeper, real, err))
+	if (options_bind_recursively(options) && options_propagation(options) == BIND_PRIVATE &&
+	    taken_inner_check(keeper, real, err))
 		return err->rc;
 	snprintf(inside, sizeof inside, "%s/", real);
 	return taken_outer_check(keeper, inside, err);
@@ -404,8 +417,8 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 			       : err_set(err, RC_CONFIG, "check fs_name",
 					 "%.200s: is no block device", source);
 	}
-	bare_close(folder, point, resource->fs.type, source);
-	if (taken_write(keeper, resource, number, NULL, resource->name, point, err) ||
+	if (bare_close(folder, point, resource->fs.type, source, resource->fs.mount_options, err) ||
+	    taken_write(keeper, resource, number, NULL, resource->name, point, err) ||
 	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
 		return err->rc;
 	if (!point_find(handle, after) || strcmp(point, after) == 0)
@@ -462,32 +475,32 @@ int file_system_fuse_end(const struct keeper *keeper, const struct resource *res
 	return 0;
 }
 
-/* The unmounts below a mount that has peers must not propagate, so neither does its own. S11: a sandbox of systemd then keeps a copy that no
- * mount table shows, and that would hold the disk of the source. A stop may take several calls, so this leaves a mark. */
-static int isolation_note(const struct keeper *keeper, const struct resource *resource,
-			  const char *point)
+/* Do mounts lie below it, or did they at an earlier call of this stop? Their unmounts must not propagate to a peer, so neither does its own.
+ * S11: a sandbox of systemd then keeps a copy that no mount table shows, and that would hold the disk of the source. */
+static int had_mounts_below(const struct keeper *keeper, const struct resource *resource,
+			    const char *point)
 {
-	const int is_isolated = mounted_below(point);
+	struct err err;
+	char text[8];
 
-	if (is_isolated)
-		storage_mark_as(keeper, resource, "isolated", point, &(struct err){ 0 });
-	return is_isolated;
+	if (!mounted_below(point))
+		return storage_marked_as(keeper, resource, "nested", text, sizeof text);
+	if (storage_mark_as(keeper, resource, "nested", point, &err))
+		keeper_say("%s: cannot note the mounts below it: %s", point, err.text);
+	return 1;
 }
 
 static int all_end(const struct keeper *keeper, const struct resource *resource,
 		   const struct taken *taken, struct err *err)
 {
-	char text[8];
-	const int is_isolated = !taken->number[0] &&
-				(isolation_note(keeper, resource, taken->point) ||
-				 storage_marked_as(keeper, resource, "isolated", text,
-						   sizeof text));
+	const int may_hide_copies = !taken->number[0] &&
+				    had_mounts_below(keeper, resource, taken->point);
 
 	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err))
 		return err->rc;
-	if (is_isolated)
+	if (may_hide_copies)
 		taken_copies_detach(taken);
-	storage_unmark_as(keeper, resource, "isolated");
+	storage_unmark_as(keeper, resource, "nested");
 	if (storage_caches_end(keeper, resource, err))
 		return err->rc;
 	storage_unmark(keeper, resource);
@@ -547,21 +560,21 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 {
 	const char *device = package_agent_setting(resource, "Filesystem", "device");
 	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
+	const char *options = package_agent_setting(resource, "Filesystem", "options");
 	char source[PATH_MAX], path[PATH_MAX], number[DEVICE_NUMBER_BYTES];
 	struct mounted stack[MOUNTED_MAX];
 	const char *point;
 	struct err ignored;
 	struct stat found;
 	size_t count;
-	int folder, is_device;
+	int folder, is_device, rc;
 
 	if (!device || !directory)
 		return 0;
 	source_await(device, resource->start_ms / 4);
 	if (agent_paths_check(device, directory, err) || source_name_check(keeper, device, err) ||
 	    source_resolve(keeper, device, source, err) ||
-	    source_end_check(keeper, source,
-			     package_agent_setting(resource, "Filesystem", "options"), err))
+	    source_end_check(keeper, source, options, err))
 		return RC_UNSUPPORTED;
 	if (source_identity_check(keeper, device, source, err))
 		return err->rc;
@@ -581,15 +594,17 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 		return err_set(err, RC_UNSUPPORTED, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
 	if ((!count && nesting_check(keeper, point, err)) ||
-	    bound_check(keeper, device, package_agent_setting(resource, "Filesystem", "options"),
-			err) ||
+	    bound_check(keeper, device, options, err) ||
 	    (is_device && device_prepare(keeper, resource, device, source, err)))
 		return err->rc;
 	folder = trust_folder_open(point, 0, NULL, err);
 	if (folder < 0)
 		return err->rc;
-	bare_close(folder, point, package_agent_setting(resource, "Filesystem", "fstype"), source);
+	rc = bare_close(folder, point, package_agent_setting(resource, "Filesystem", "fstype"),
+			source, options, err);
 	close(folder);
+	if (rc)
+		return rc;
 	/* Its start must mount the device that was checked. */
 	if (!device_name_is_tag(device))
 		environment_set("OCF_RESKEY_device", "%s", source);
@@ -666,7 +681,7 @@ static int bind_isolate(const struct keeper *keeper, const struct resource *reso
 	char point[PATH_MAX];
 
 	if (!realpath(package_mount_point(resource), point) ||
-	    !isolation_note(keeper, resource, point) || !mounted_has_peers(point))
+	    !had_mounts_below(keeper, resource, point) || !mounted_has_peers(point))
 		return 0;
 	/* EINVAL: nothing is mounted there. */
 	if (mount(NULL, point, NULL, MS_REC | MS_PRIVATE, NULL) == 0 || errno == EINVAL)

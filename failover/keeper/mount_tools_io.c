@@ -76,11 +76,16 @@ int fsck_run(const struct resource *resource, const char *source, struct err *er
 	return status < 0 ? status : 0;
 }
 
-void bind_begin(struct mount_bind *bind, const char *options, const char *directory)
+int bind_begin(struct mount_bind *bind, const char *options, const char *directory, struct err *err)
 {
-	const int is_plain = options && options_bind(options) && !strstr(options, "shared");
+	const enum bind_propagation propagation = options_propagation(options);
+	const int is_apart = options_bind(options) && propagation != BIND_SHARED;
+	const int rc = mount_bind_begin(bind, is_apart ? directory : NULL,
+					propagation == BIND_SLAVE);
 
-	mount_bind_begin(bind, is_plain ? directory : NULL, is_plain && strstr(options, "slave"));
+	return rc ? err_set(err, RC_UNSUPPORTED, "it needs Linux 5.8, and a free mount namespace",
+			    "%.200s: cannot make a bind mount: %s", directory, strerror(-rc))
+		  : 0;
 }
 
 int bind_finish(struct mount_bind *bind, int status, struct err *err)
@@ -109,8 +114,8 @@ int mount_run(const struct keeper *keeper, const struct resource *resource, cons
 	for (uint32_t tries = 0;; tries++) {
 		struct mount_bind bind;
 
-		bind_begin(&bind, options, handle ? NULL : resource->fs.directory);
-		if (bind_finish(&bind, keeper_run(command.argv, NULL, 0, err), err) == 0)
+		if (bind_begin(&bind, options, handle ? NULL : resource->fs.directory, err) == 0 &&
+		    bind_finish(&bind, keeper_run(command.argv, NULL, 0, err), err) == 0)
 			return 0;
 		if (tries == keeper->package->mount_retries)
 			return err->rc;

@@ -136,11 +136,12 @@ static void one_hide(const char *path)
 		hiding.is_apart = unshare(CLONE_NEWNS) == 0 &&
 				  mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0;
 	fd = hiding.is_apart ? open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC) : -1;
-	if (fd < 0)
-		return;
 	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-	mount("/dev/null", link, NULL, MS_BIND, NULL);
-	close(fd);
+	if (fd < 0 ? errno != ENOENT : mount("/dev/null", link, NULL, MS_BIND, NULL))
+		keeper_say("%s: is another resource's, and cannot be hidden from the agent: %s",
+			   path, strerror(errno));
+	if (fd >= 0)
+		close(fd);
 }
 
 static int one_look(const char *path, const struct stat *st, int kind, struct FTW *at)

@@ -173,6 +173,21 @@ binds_end() {
 	binds_end bind,shared 'mountpoint srv/other/sub'
 }
 
+@test "S11: on a folder with files that one is refused, and another bind mount warns" {
+	local bind
+	folders
+	there 'touch srv/other/index.html'
+	for bind in "fs_name $R/source|fs_directory $R/srv/other|fs_mount_opt \"-o bind,shared\"" \
+		"agent_name f|agent_type ocf:heartbeat:Filesystem$(printf '|agent_parameter %s' "device $R/source" "directory $R/srv/other" 'fstype none' 'options bind,rshared')"; do
+		start "${bind//|/$'\n'}"
+		await '@(running|halted*ended)*'
+		[[ $(ask read) == 'halted start here'*'is not empty'* ]]
+	done
+	bind_start source srv/other
+	[[ $(log) == *'is not empty, and the mount hides its files'* ]]
+	halt
+}
+
 @test "S11: nor one that has a peer in a container" {
 	folders
 	binds_end bind "mount -t tmpfs own srv/other/sub; mount -t tmpfs --make-private cell inner; mkdir -p inner/volume

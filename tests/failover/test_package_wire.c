@@ -414,6 +414,10 @@ static void options_of_a_mount_are_whole_words(void **state)
 		     options_are_read_only("-o errors=remount-ro"));
 	assert_false(options_bind("-o context=\"a,bind,b\""));
 	assert_true(options_bind("-o context=\"a,b\",bind"));
+	assert_true(options_bind_recursively("-vR") && !options_bind_recursively("-o bind,x-R"));
+	assert_int_equal(options_propagation("-o bind,x-shared,comment=slave"), BIND_PRIVATE);
+	assert_int_equal(options_propagation("--rbind --make-rslave"), BIND_SLAVE);
+	assert_int_equal(options_propagation("-o bind,rshared"), BIND_SHARED);
 }
 
 static void no_other_word_reaches_mount(void **state)
