@@ -110,16 +110,15 @@ int address_describe(const struct resource *resource, struct floating *it, struc
 	return routes_read(resource, it, err);
 }
 
-/* RFC 3021: a /31 has neither. */
+/* Of IPv6 the first is that of all routers: RFC 4291 2.6.1. A subnet of two has neither: RFC 3021, RFC 6164. */
 static int is_subnet_or_broadcast(const struct ip *ip)
 {
-	uint32_t host, mask;
+	const int host_bits = 8 * ip->size - ip->prefix;
+	int ones = 0;
 
-	if (ip->size != IP_V4 || ip->prefix > 30)
-		return 0;
-	mask = htonl(UINT32_MAX >> ip->prefix);
-	memcpy(&host, ip->bytes, sizeof host);
-	return (host & mask) == 0 || (host & mask) == mask;
+	for (int bit = 0; bit < host_bits; bit++)
+		ones += ip->bytes[ip->size - 1 - bit / 8] >> bit % 8 & 1;
+	return host_bits > 1 && (!ones || (ones == host_bits && ip->size == IP_V4));
 }
 
 static int fit_check(const struct resource *resource, const struct sight *sight, struct err *err)

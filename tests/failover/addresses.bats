@@ -78,6 +78,8 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	[[ $output == *"lies in no subnet"* ]]
 	run -1 on a cmmodnet -t -i 10.13.1.51 10.13.2.0
 	run -1 on a cmmodnet -t -i 10.13.1.255 10.13.1.0
+	run -1 driver a start fd13:1::
+	[[ $output == *"stands for the whole subnet"* ]]
 	run -1 on a cmmodnet -d ../eth1
 }
 
