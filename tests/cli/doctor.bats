@@ -202,7 +202,7 @@ slot_of_this_machine() {
 
 @test "--timeout ends it" {
 	prepared a
-	doctor 0 -t 0.1 --node 1 "$folder/a"
+	doctor 0 -t 1 --node 1 "$folder/a"
 	jq -es 'any(.check == "reads" and .requests >= 1)' out
 }
 

@@ -205,6 +205,18 @@ static void address_that_has_lapsed_is_still_ours(void **state)
 	assert_false(has_address("10.0.0.6"));
 }
 
+static void new_address_needs_a_lease(void **state)
+{
+	struct floating other = address;
+	struct err err;
+
+	ip_read(&other.ip, "10.0.0.7");
+	assert_int_equal(floating_ask(home, &other, &err), 0);
+	ask("address", json_pack("{s:s, s:b}", "ip", "10.0.0.7", "asks", 1));
+	assert_false(has_address("10.0.0.7"));
+	floating_forget(home, &other.ip);
+}
+
 static void file_that_cannot_be_read_is_not_absent(void **state)
 {
 	struct rlimit before;
@@ -270,6 +282,7 @@ int main(void)
 		cmocka_unit_test(no_address_outlasts_a_lease_that_was_given_up),
 		cmocka_unit_test(longer_lifetime_counts_until_the_kernel_has_taken_a_shorter),
 		cmocka_unit_test(address_that_has_lapsed_is_still_ours),
+		cmocka_unit_test(new_address_needs_a_lease),
 		cmocka_unit_test(file_that_cannot_be_read_is_not_absent),
 		cmocka_unit_test(drop_keeps_the_file_while_the_kernel_keeps_the_address),
 		cmocka_unit_test(file_from_before_a_halt_is_removed),

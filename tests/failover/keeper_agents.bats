@@ -465,6 +465,20 @@ odd_monitor() {
 	[ "$(grep -oE 'demote|stop' "$T/trace" | tail -n 2 | paste -sd,)" = demote,stop ]
 }
 
+@test "S1: a copy whose monitor is silent may be promoted, and is demoted before its stop" {
+	script slow 'case $1 in start) touch on ;; promote) echo 8 >role ;; demote) rm -f mute role ;; stop) rm -f on mute role ;;' \
+		'monitor) [ ! -e mute ] || sleep 900; [ ! -e role ] || exit 8; [ -e on ] || exit 7 ;; esac'
+	start 'package_type promotable' 'agent_name x' "agent_type ocf:$T/slow" 'agent_monitor_timeout 1' 'agent_monitor_interval 1'
+	await 'running*'
+	ask tell promoted
+	await 'promoted*'
+	touch "$T/mute"
+	await 'failing*'
+	ask tell halted
+	await 'halted*ended*'
+	[ "$(grep -oE 'demote|stop' "$T/trace" | tail -n 2 | paste -sd,)" = demote,stop ]
+}
+
 @test "S1: nor a stop after which the monitor says \"promoted, and failed\"" {
 	script liar 'case $1 in start) touch on ;; stop) [ ! -e on ] || touch bad ;;' 'monitor) [ ! -e bad ] || exit 9; [ -e on ] || exit 7 ;; esac'
 	start 'agent_name x' "agent_type ocf:$T/liar" 'agent_halt_timeout 2'
