@@ -95,6 +95,13 @@ void package_row_values(const struct package_row *row, char *out, size_t size);
 /* The volumes, device, mount point, address, unit or instance of an agent that both take; NULL: none. */
 const char *package_resources_clash(const struct resource *a, const struct resource *b);
 
+/* A pid file that both have, as far as their parameters tell; NULL: none. */
+const char *package_resources_pid_file(const struct resource *a, const struct resource *b);
+
+/* The `address` of resource_use() alone, and whether two such texts mean the same. */
+const char *resource_address(const struct resource *r);
+int package_addresses_same(const char *a, const char *b);
+
 /* Do two resources of one kind take the same address, volumes and mount point, and two agents the same device, instance and pid file? */
 int package_resources_take_the_same(const struct resource *a, const struct resource *b);
 

@@ -17,267 +17,6 @@ struct all {
 	uint8_t needs_count[PACKAGES_MAX];
 };
 
-/* A script of Heartbeat 1 takes ADDRESS/BITS/INTERFACE. */
-static size_t address_read(const char *text, uint8_t bytes[CLUSTER_IP_BYTES])
-{
-	char address[64];
-
-	snprintf(address, sizeof address, "%.*s", (int)strcspn(text, "/"), text);
-	return cluster_conf_ip(address, bytes);
-}
-
-static int addresses_same(const char *a, const char *b)
-{
-	uint8_t of_a[CLUSTER_IP_BYTES], of_b[CLUSTER_IP_BYTES];
-	size_t bytes = address_read(a, of_a);
-
-	return bytes == address_read(b, of_b) && memcmp(of_a, of_b, bytes) == 0;
-}
-
-static const char *without_dev(const char *name)
-{
-	return strncmp(name, "/dev/", 5) == 0 ? name + 5 : name;
-}
-
-/* Of ocf:PROVIDER:NAME and of ocf:/PATH. */
-static const char *agent_file(const char *type)
-{
-	return (strrchr(type, '/') ?: strrchr(type, ':')) + 1;
-}
-
-static const char *if_same(const char *a, const char *b)
-{
-	return a && b && strcmp(a, b) == 0 ? a : NULL;
-}
-
-static const char *if_same_path(const char *a, const char *b)
-{
-	return a && b && paths_equal(a, b) ? a : NULL;
-}
-
-/* An OCF agent names its files after its instance. */
-static int agents_clash(const struct resource *a, const struct resource *b)
-{
-	const char *of_a = a->agent.type, *of_b = b->agent.type;
-
-	return of_a && of_b && *of_a == 'o' && *of_b == 'o' && if_same(a->name, b->name) &&
-	       strcmp(agent_file(of_a), agent_file(of_b)) == 0;
-}
-
-size_t unit_stem_length(const char *name)
-{
-	const int is_script = !strchr(name, '@') && strcmp(strrchr(name, '.') ?: "", ".sh") == 0;
-
-	return strlen(name) - (is_script ? strlen(".sh") : 0);
-}
-
-/* A service of the system has one instance, whether it is named as a unit or by its init script. NULL: it is none. */
-static const char *service_of(const struct resource *r, size_t *length)
-{
-	const char *type = r->kind == RESOURCE_AGENT ? r->agent.type : NULL;
-	const char *name = r->kind == RESOURCE_UNIT ? r->name : NULL, *suffix;
-
-	if (type && (*type == 'l' || (*type == 'h' && !r->settings_count)))
-		name = agent_file(type);
-	if (!name)
-		return NULL;
-	suffix = strrchr(name, '.');
-	*length = suffix && strcmp(suffix, ".service") == 0 ? (size_t)(suffix - name)
-							    : unit_stem_length(name);
-	return name;
-}
-
-static int services_clash(const struct resource *a, const struct resource *b)
-{
-	size_t length = 0, other_length = 0;
-	const char *name = service_of(a, &length), *other = service_of(b, &other_length);
-
-	return name && other && length == other_length && strncmp(name, other, length) == 0;
-}
-
-/* The scripts of Heartbeat 1 pass their arguments on to the OCF agent of the same name, as these parameters. */
-static const char *argument_name(unsigned index, const char *script)
-{
-	static const char *const scripts[][5] = { { "Filesystem", "device", "directory", "fstype",
-						    "options" },
-						  { "IPaddr", "ip" },
-						  { "IPaddr2", "ip" },
-						  { "IPv6addr", "ipv6addr" },
-						  { "LVM", "volgrpname" } };
-
-	for (size_t i = 0; index < 4 && i < sizeof scripts / sizeof *scripts; i++)
-		if (strcmp(scripts[i][0], script) == 0)
-			return scripts[i][1 + index] ?: "";
-	return "";
-}
-
-const char *package_agent_setting(const struct resource *resource, const char *agent,
-				  const char *name)
-{
-	const char *type = resource->kind == RESOURCE_AGENT ? resource->agent.type : NULL;
-
-	if (!type || *type == 'l' || strcmp(agent_file(type), agent) != 0)
-		return NULL;
-	for (unsigned i = 0; i < resource->settings_count; i++) {
-		const struct package_setting *it = &resource->settings[i];
-
-		if (strcmp(*type == 'o' ? it->name : argument_name(i, agent), name) == 0)
-			return it->value && *it->value ? it->value : NULL;
-	}
-	return NULL;
-}
-
-/* What a resource takes, by itself or as one of the usual agents for that; NULL: nothing. */
-
-/* The servers behind an LVS director have its address too, on their loopback interface. */
-static int is_on_loopback(const struct resource *r)
-{
-	const char *nic = package_agent_setting(r, "IPaddr2", "nic");
-	const char *rest = strstr(package_agent_setting(r, "IPaddr2", "ip") ?: "", "/lo");
-
-	return (nic && strcmp(nic, "lo") == 0) || (rest && strcspn(rest + 1, ":/") == 2);
-}
-
-static const char *address_of(const struct resource *r)
-{
-	const char *ip = package_agent_setting(r, "IPaddr2", "ip")
-				 ?: package_agent_setting(r, "IPaddr", "ip")
-				 ?: package_agent_setting(r, "IPv6addr", "ipv6addr");
-	uint8_t bytes[CLUSTER_IP_BYTES];
-
-	if (r->kind == RESOURCE_ADDRESS)
-		return r->name;
-	return ip && address_read(ip, bytes) && !is_on_loopback(r) ? ip : NULL;
-}
-
-const char *package_mount_point(const struct resource *r)
-{
-	return r->kind == RESOURCE_FILE_SYSTEM
-		       ? r->fs.directory
-		       : package_agent_setting(r, "Filesystem", "directory");
-}
-
-/* A name like "tmpfs" is no device. Nor is the folder or server that an agent mounts. */
-static const char *device_of(const struct resource *r)
-{
-	const char *device = package_agent_setting(r, "Filesystem", "device");
-
-	if (r->kind == RESOURCE_FILE_SYSTEM)
-		return strpbrk(r->name, "/=") ? r->name : NULL;
-	return device && (without_dev(device) != device || strchr(device, '=')) ? device : NULL;
-}
-
-static const char *volume_group_of(const struct resource *r)
-{
-	const char *name = r->kind == RESOURCE_VOLUMES
-				   ? r->name
-				   : package_agent_setting(r, "LVM", "volgrpname")
-					     ?: package_agent_setting(r, "LVM-activate", "vgname");
-
-	return name ? without_dev(name) : NULL;
-}
-
-/* Two volumes of one group are apart. */
-static const char *volumes_clash(const struct resource *a, const struct resource *b)
-{
-	const struct resource_use of_a = resource_use(a), of_b = resource_use(b);
-
-	return of_a.volume && of_b.volume && !if_same(of_a.volume, of_b.volume)
-		       ? NULL
-		       : if_same(of_a.group, of_b.group);
-}
-
-const char *package_resources_clash(const struct resource *a, const struct resource *b)
-{
-	const char *address = address_of(a), *other = address ? address_of(b) : NULL;
-
-	if (other && addresses_same(address, other))
-		return address;
-	if (a->kind == RESOURCE_AGENT && b->kind == RESOURCE_AGENT && agents_clash(a, b))
-		return a->name;
-	if (services_clash(a, b))
-		return a->name;
-	if (address)
-		return NULL;
-	return if_same_path(device_of(a), device_of(b))
-		       ?: if_same_path(package_mount_point(a), package_mount_point(b))
-		       ?: volumes_clash(a, b);
-}
-
-static int is_same(const char *a, const char *b)
-{
-	return a == b || if_same(a, b);
-}
-
-static int has_instance(const struct resource *agent)
-{
-	size_t length;
-
-	return *agent->agent.type == 'o' || service_of(agent, &length);
-}
-
-/* Of an OCF agent, or of a service of the system. Two resources that have none count as the same. */
-static int is_same_instance(const struct resource *a, const struct resource *b)
-{
-	if (a->kind != RESOURCE_AGENT || b->kind != RESOURCE_AGENT)
-		return 1;
-	return agents_clash(a, b) || services_clash(a, b) || !(has_instance(a) || has_instance(b));
-}
-
-/* /var/run is a link to /run. */
-static const char *run_path(const char *path)
-{
-	return strncmp(path, "/var/run/", 9) == 0 ? path + strlen("/var") : path;
-}
-
-/* As far as the file of the package tells. They count from 0; NULL: no more is known. */
-static const char *pid_file_of(const struct resource *r, unsigned number)
-{
-	const char *agent;
-	unsigned count = 0;
-
-	if (r->kind != RESOURCE_AGENT || !r->agent.type || *r->agent.type != 'o')
-		return NULL;
-	for (unsigned s = 0; s < r->settings_count; s++)
-		if (package_setting_is_pid_file(&r->settings[s]) &&
-		    r->settings[s].value[0] == '/' && count++ == number)
-			return run_path(r->settings[s].value);
-	/* Most agents name theirs after the instance. */
-	agent = agent_file(r->agent.type);
-	return count + number == 0 && (if_same(agent, "mysql") || if_same(agent, "mariadb"))
-		       ? "/run/mysqld/mysqld.pid"
-		       : NULL;
-}
-
-/* The first pid file of `a` that `b` has too, or that it lacks. NULL: none. */
-static const char *pid_file_find(const struct resource *a, const struct resource *b, int is_shared)
-{
-	const char *file, *other;
-
-	for (unsigned i = 0; (file = pid_file_of(a, i)); i++) {
-		unsigned k = 0;
-
-		while ((other = pid_file_of(b, k)) && !if_same_path(file, other))
-			k++;
-		if ((other != NULL) == is_shared)
-			return file;
-	}
-	return NULL;
-}
-
-int package_resources_take_the_same(const struct resource *a, const struct resource *b)
-{
-	const struct resource_use of_a = resource_use(a), of_b = resource_use(b);
-
-	return (of_a.address && of_b.address ? addresses_same(of_a.address, of_b.address)
-					     : of_a.address == of_b.address) &&
-	       is_same_instance(a, b) && is_same(of_a.group, of_b.group) &&
-	       is_same(of_a.volume, of_b.volume) && !pid_file_find(a, b, 0) &&
-	       !pid_file_find(b, a, 0) && is_same(package_mount_point(a), package_mount_point(b)) &&
-	       is_same(package_agent_setting(a, "Filesystem", "device"),
-		       package_agent_setting(b, "Filesystem", "device"));
-}
-
 /* The unmount of the outer file system ends the inner one, and its mount hides it. */
 static int nesting_check(const struct package *inner, const struct package *outer, struct err *err)
 {
@@ -297,12 +36,6 @@ static int nesting_check(const struct package *inner, const struct package *oute
 		}
 	}
 	return 0;
-}
-
-int package_setting_is_pid_file(const struct package_setting *setting)
-{
-	return setting->value &&
-	       (strncmp(setting->name, "pid", 3) == 0 || strstr(setting->name, "_pid"));
 }
 
 static int pid_files_check(const struct package *package, const char *point, struct err *err)
@@ -349,7 +82,8 @@ int packages_pair_check(const struct package *a, const struct package *b, struct
 		for (unsigned k = 0; k < b->resources_count; k++) {
 			const char *what = package_resources_clash(&a->resources[i],
 								   &b->resources[k]);
-			const char *file = pid_file_find(&a->resources[i], &b->resources[k], 1);
+			const char *file = package_resources_pid_file(&a->resources[i],
+								      &b->resources[k]);
 
 			if (what)
 				return err_set(err, RC_CONFIG,
@@ -373,9 +107,9 @@ int packages_pair_check(const struct package *a, const struct package *b, struct
 int package_has_address(const struct package *package, const char *ip)
 {
 	for (unsigned i = 0; i < package->resources_count; i++) {
-		const char *address = address_of(&package->resources[i]);
+		const char *address = resource_address(&package->resources[i]);
 
-		if (address && addresses_same(address, ip))
+		if (address && package_addresses_same(address, ip))
 			return 1;
 	}
 	return 0;
@@ -387,10 +121,11 @@ static const char *address_owner(const struct cluster_conf *conf, const char *ip
 		const struct cluster_node *node = &conf->nodes[id];
 
 		for (unsigned i = 0; i < conf->heartbeats_count; i++)
-			if (node->heartbeats[i].ip && addresses_same(ip, node->heartbeats[i].ip))
+			if (node->heartbeats[i].ip &&
+			    package_addresses_same(ip, node->heartbeats[i].ip))
 				return node->name;
 		for (unsigned i = 0; i < node->stationary_count; i++)
-			if (addresses_same(ip, node->stationary[i].ip))
+			if (package_addresses_same(ip, node->stationary[i].ip))
 				return node->name;
 	}
 	return NULL;
@@ -426,7 +161,7 @@ static int cluster_check(const struct package *package, const struct cluster_con
 				       name);
 	}
 	for (unsigned i = 0; i < package->resources_count; i++) {
-		const char *address = address_of(&package->resources[i]);
+		const char *address = resource_address(&package->resources[i]);
 		const char *owner = address ? address_owner(conf, address) : NULL;
 
 		if (owner)
@@ -664,75 +399,6 @@ uint32_t package_lock_sum(const struct package *package, const struct cluster_co
 	return package_has_lock(package, conf) ? sum ?: 1 : 0;
 }
 
-static int is_block_device(const char *name)
-{
-	return strncmp(name, "/dev/", 5) == 0 ||
-	       name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
-}
-
-/* Debian 12 enables and starts each of these when it installs it. The parameter tells its instance from others. */
-static const struct server {
-	const char *agent, *unit, *parameter, *usual;
-	int is_default; /* the agent takes that without the parameter */
-} servers[] = {
-	{ "apache", "apache2", "configfile", "/etc/apache2/apache2.conf", 1 },
-	{ "dhcpd", "isc-dhcp-server", "config", "/etc/dhcp/dhcpd.conf", 0 },
-	{ "dovecot", "dovecot", "config_file", "/etc/dovecot/dovecot.conf", 1 },
-	{ "mysql", "mariadb", "datadir", "/var/lib/mysql", 1 },
-	{ "named", "named", "named_config", "/etc/bind/named.conf", 0 },
-	{ "nginx", "nginx", "configfile", "/etc/nginx/nginx.conf", 1 },
-	{ "pgsql", "postgresql@15-main", "pgdata", "/var/lib/postgresql/15/main", 0 },
-	{ "postfix", "postfix@-", "config_dir", "/etc/postfix", 1 },
-	{ "proftpd", "proftpd", "conffile", "/etc/proftpd/proftpd.conf", 0 },
-	{ "redis", "redis-server", "config", "/etc/redis/redis.conf", 1 },
-	{ "slapd", "slapd", "config", "/etc/ldap/slapd.d", 1 },
-	{ "Squid", "squid", "squid_conf", "/etc/squid/squid.conf", 0 },
-	{ "vsftpd", "vsftpd", "conffile", "/etc/vsftpd.conf", 0 },
-};
-
-static const struct server *server_of(const struct resource *r)
-{
-	const char *type = r->kind == RESOURCE_AGENT ? r->agent.type ?: "" : "";
-
-	for (size_t i = 0; strncmp(type, "ocf:", 4) == 0 && i < sizeof servers / sizeof *servers;
-	     i++)
-		if (strcmp((strrchr(type, '/') ?: strrchr(type, ':')) + 1, servers[i].agent) == 0)
-			return &servers[i];
-	return NULL;
-}
-
-static const char *unit_behind(const struct resource *r)
-{
-	const struct server *server = server_of(r);
-
-	if (server) {
-		const char *given = package_agent_setting(r, server->agent, server->parameter);
-
-		return (given ? paths_equal(given, server->usual) : server->is_default)
-			       ? server->unit
-			       : NULL;
-	}
-	if (r->kind == RESOURCE_AGENT && strncmp(r->agent.type ?: "", "lsb:", 4) == 0)
-		return r->agent.type + 4;
-	return r->kind == RESOURCE_UNIT ? r->name : NULL;
-}
-
-struct resource_use resource_use(const struct resource *resource)
-{
-	const char *device = device_of(resource);
-	const char *volume = package_agent_setting(resource, "LVM-activate", "lvname");
-
-	return (struct resource_use){
-		.device = device && is_block_device(device) ? device : NULL,
-		.source = device ?: package_agent_setting(resource, "Filesystem", "device"),
-		.group = volume_group_of(resource),
-		.volume = volume,
-		.address = address_of(resource),
-		.unit = unit_behind(resource),
-		.is_server = server_of(resource) != NULL,
-	};
-}
-
 int package_is_probed(const struct package *package)
 {
 	for (unsigned r = 0; r < package->resources_count; r++) {
@@ -742,42 +408,6 @@ int package_is_probed(const struct package *package)
 			return package->type == PACKAGE_FAILOVER;
 	}
 	return 0;
-}
-
-static enum resource_reach agent_reach(const char *type)
-{
-	/* These only run a server, or nothing. Any other may leave on a lost node what no ejection ends: an address, say. */
-	static const char *const harmless[] = { "pgsql", "mysql",   "oracle", "oralsnr", "apache",
-						"nginx", "symlink", "Delay",  "Dummy" };
-	static const char provider[] = "ocf:heartbeat:";
-
-	if (strncmp(type, provider, sizeof provider - 1) != 0)
-		return REACH_BEYOND_DISKS;
-	type += sizeof provider - 1;
-	for (size_t i = 0; i < sizeof harmless / sizeof *harmless; i++)
-		if (strcmp(type, harmless[i]) == 0)
-			return REACH_DISKS;
-	return strcmp(type, "Filesystem") == 0 ? REACH_OF_DEVICE : REACH_BEYOND_DISKS;
-}
-
-enum resource_reach resource_reach(const struct resource *resource)
-{
-	switch (resource->kind) {
-	case RESOURCE_VOLUMES:
-		return REACH_OF_DEVICE;
-	case RESOURCE_FILE_SYSTEM:
-		return is_block_device(resource->name) ? REACH_OF_DEVICE : REACH_BEYOND_DISKS;
-	case RESOURCE_ADDRESS:
-		return REACH_ADDRESS;
-	case RESOURCE_SCRIPT:
-		/* A control script that runs whole adds addresses and mounts by itself. */
-		return resource->script.is_legacy ? REACH_BEYOND_DISKS : REACH_DISKS;
-	case RESOURCE_AGENT:
-		return resource->agent.is_disks_only ? REACH_DISKS
-						     : agent_reach(resource->agent.type);
-	default:
-		return REACH_DISKS;
-	}
 }
 
 int package_has_agent_beyond_disks(const struct package *package)
