@@ -88,14 +88,14 @@ int options_are_read_only(const char *list)
 	return last_of(list, reads) > last_of(list, writes);
 }
 
-int options_bind_recursively(const char *list)
+static int is_recursive(const char *list)
 {
 	return last_of(list, (const char *const[]){ "rbind", "--rbind", "-R", NULL }) != 0;
 }
 
 int options_bind(const char *list)
 {
-	return options_bind_recursively(list) ||
+	return is_recursive(list) ||
 	       last_of(list, (const char *const[]){ "bind", "--bind", "-B", NULL });
 }
 
@@ -109,4 +109,9 @@ enum bind_propagation options_propagation(const char *list)
 	return last_of(list, shared)  ? BIND_SHARED
 	       : last_of(list, slave) ? BIND_SLAVE
 				      : BIND_PRIVATE;
+}
+
+int options_copy_inner_mounts(const char *list)
+{
+	return is_recursive(list) || options_propagation(list) != BIND_PRIVATE;
 }

@@ -16,11 +16,13 @@ int options_have(const char *list, const char *word);
 int options_are_read_only(const char *list);
 
 int options_bind(const char *list);
-int options_bind_recursively(const char *list);
 
 /* Which later mounts pass between a bind mount and its source: none, those of the source, or all. See mount_namespaces(7). */
 enum bind_propagation { BIND_PRIVATE, BIND_SLAVE, BIND_SHARED };
 
 enum bind_propagation options_propagation(const char *list);
+
+/* Does a bind mount get the mounts inside its source, at once or later? */
+int options_copy_inner_mounts(const char *list);
 
 #endif

@@ -112,6 +112,7 @@ const char *package_agent_setting(const struct resource *resource, const char *a
 
 /* Of a file system, or of the agent Filesystem; else NULL. */
 const char *package_mount_point(const struct resource *r);
+const char *package_mount_options(const struct resource *r);
 
 /* Agents call it pid, pidfile, pid_file, or that behind their own name. */
 int package_setting_is_pid_file(const struct package_setting *setting);

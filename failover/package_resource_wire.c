@@ -150,6 +150,12 @@ const char *package_mount_point(const struct resource *r)
 		       : package_agent_setting(r, "Filesystem", "directory");
 }
 
+const char *package_mount_options(const struct resource *r)
+{
+	return r->kind == RESOURCE_FILE_SYSTEM ? r->fs.mount_options
+					       : package_agent_setting(r, "Filesystem", "options");
+}
+
 /* A name like "tmpfs" is no device. Nor is the folder or server that an agent mounts. */
 static const char *device_of(const struct resource *r)
 {

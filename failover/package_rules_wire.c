@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "base/path.h"
+#include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 
 struct all {
@@ -35,6 +36,53 @@ static int nesting_check(const struct package *inner, const struct package *oute
 					       inner->name, point, above, outer->name);
 		}
 	}
+	return 0;
+}
+
+/* Does that bind mount show the mount `other` of another package? */
+static int bind_shows(const struct resource *bind, const struct resource *other)
+{
+	const char *options = package_mount_options(bind), *point = package_mount_point(other);
+	const char *source = options_bind(options) ? resource_use(bind).source : NULL;
+
+	if (!source || !point)
+		return 0;
+	if (paths_equal(source, point) || path_is_below(source, point))
+		return 1;
+	/* The stop of a disk finds each copy by its device. */
+	return options_copy_inner_mounts(options) && path_is_below(point, source) &&
+	       !resource_use(other).device;
+}
+
+/* S11: nothing tells a copy of NFS, or of a bind mount, from another mount of its source. So no stop ends it, and it would be
+ * written on this node after its package has moved. A dependant in maintenance stays behind too. */
+static int bind_check(const struct package *package, const struct resource *bind,
+		      const struct package *owner, const struct resource *other, struct err *err)
+{
+	struct resource_use use;
+
+	if (!bind_shows(bind, other))
+		return 0;
+	use = resource_use(other);
+	if (owner->type == PACKAGE_FAILOVER && !use.device && strchr(use.source ?: "", '/'))
+		return err_set(err, RC_CONFIG, "put both mounts into one package",
+			       "package %s: its bind mount shows %s of package %s, which has no "
+			       "device, and so would outlast it",
+			       package->name, package_mount_point(other), owner->name);
+	if (package_runs_with(package, owner->name))
+		return 0;
+	return err_set(err, RC_CONFIG, "let it depend on that package, with same_node",
+		       "package %s: its bind mount shows %s of package %s", package->name,
+		       package_mount_point(other), owner->name);
+}
+
+static int binds_check(const struct package *package, const struct package *owner, struct err *err)
+{
+	for (unsigned i = 0; i < package->resources_count; i++)
+		for (unsigned k = 0; k < owner->resources_count; k++)
+			if (bind_check(package, &package->resources[i], owner, &owner->resources[k],
+				       err))
+				return err->rc;
 	return 0;
 }
 
@@ -99,7 +147,8 @@ int packages_pair_check(const struct package *a, const struct package *b, struct
 					       a->name, file, b->name);
 		}
 	}
-	if (nesting_check(a, b, err) || nesting_check(b, a, err))
+	if (nesting_check(a, b, err) || nesting_check(b, a, err) || binds_check(a, b, err) ||
+	    binds_check(b, a, err))
 		return err->rc;
 	return local_files_check(a, b, err) ?: local_files_check(b, a, err);
 }

@@ -344,7 +344,7 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 	return file_system_agent_validate(resource, err) ?: storage_owner_check(keeper, device, err)
 		       ?: file_system_source_check(
 				  keeper, device,
-				  package_agent_setting(resource, "Filesystem", "options"), err);
+				  package_mount_options(resource), err);
 }
 
 static int is_same_address(const char *a, const char *b)
@@ -496,8 +496,7 @@ static int start_run(struct agent *agent, struct err *err)
 	const struct resource *resource = agent->resource;
 	struct mount_bind bind;
 
-	if (bind_begin(&bind, package_agent_setting(resource, "Filesystem", "options"),
-		       package_mount_point(resource), err))
+	if (bind_begin(&bind, package_mount_options(resource), package_mount_point(resource), err))
 		return err->rc;
 	was_started = 1;
 	return bind_finish(&bind, agent_run(agent, "start", resource->start_ms, 0, err), err);

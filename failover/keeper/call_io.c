@@ -390,11 +390,12 @@ int call_is_unprepared(unsigned item)
 	return unprepared && unprepared != MAP_FAILED && unprepared[item];
 }
 
-/* The keeper itself has refused the start. For a unit that is always before systemd is asked. */
+/* The keeper itself has refused the start. For a unit that is always before systemd is asked, and for a file system before mount(8). */
 static int is_refused_unasked(const struct resource *resource, int rc)
 {
-	return rc == RC_UNSUPPORTED && (resource->kind == RESOURCE_UNIT ||
-					(resource->kind == RESOURCE_AGENT && !agent_was_started()));
+	return rc == RC_UNSUPPORTED &&
+	       (resource->kind == RESOURCE_UNIT || resource->kind == RESOURCE_FILE_SYSTEM ||
+		(resource->kind == RESOURCE_AGENT && !agent_was_started()));
 }
 
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,

@@ -368,7 +368,7 @@ static int point_find(const char *handle, char point[PATH_MAX])
 }
 
 /* The stop of a package ends all mounts of its file systems, so also one that is bound to a folder there.
- * S11: but it misses the copy that rbind has made of a mount without a device. */
+ * S11: but it misses the copies of a mount without a device. packages_check() refuses both, unless a link leads there. */
 static int bound_check(const struct keeper *keeper, const char *source, const char *options,
 		       struct err *err)
 {
@@ -376,8 +376,7 @@ static int bound_check(const struct keeper *keeper, const char *source, const ch
 
 	if (!options_bind(options) || !realpath(source, real))
 		return 0;
-	if (options_bind_recursively(options) && options_propagation(options) == BIND_PRIVATE &&
-	    taken_inner_check(keeper, real, err))
+	if (options_copy_inner_mounts(options) && taken_inner_check(keeper, real, err))
 		return err->rc;
 	snprintf(inside, sizeof inside, "%s/", real);
 	return taken_outer_check(keeper, inside, err);
@@ -560,7 +559,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 {
 	const char *device = package_agent_setting(resource, "Filesystem", "device");
 	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
-	const char *options = package_agent_setting(resource, "Filesystem", "options");
+	const char *options = package_mount_options(resource);
 	char source[PATH_MAX], path[PATH_MAX], number[DEVICE_NUMBER_BYTES];
 	struct mounted stack[MOUNTED_MAX];
 	const char *point;
@@ -699,7 +698,7 @@ int file_system_agent_stop_prepare(const struct keeper *keeper, const struct res
 
 	if (!directory)
 		return 0;
-	if (options_bind(package_agent_setting(resource, "Filesystem", "options"))) {
+	if (options_bind(package_mount_options(resource))) {
 		if (!is_careful(resource))
 			return bind_end(keeper, resource, err)
 				       ?: bind_isolate(keeper, resource, err);

@@ -109,7 +109,8 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 	return storage_mark(keeper, resource, mark, err);
 }
 
-/* The rules across packages compare the paths as they are written, and a link leads past them. */
+/* The rules across packages compare the paths as they are written, and a link leads past them.
+ * A mark without a device begins with a blank. */
 static int others_check(const struct keeper *keeper, const char *point, int is_inner,
 			struct err *err)
 {
@@ -126,13 +127,14 @@ static int others_check(const struct keeper *keeper, const char *point, int is_i
 		text[got > 0 ? got : 0] = '\0';
 		its = strrchr(text, '\n');
 		if (its && *++its == '/' &&
-		    (is_inner ? path_is_below(its, point) : path_is_below(point, its)) &&
+		    (is_inner ? text[0] == ' ' && path_is_below(its, point)
+			      : path_is_below(point, its)) &&
 		    !package_runs_with(keeper->package, other))
 			rc = err_set(err, RC_UNSUPPORTED,
 				     "let it depend on that package, with same_node",
 				     "%.200s: %s %.200s of package %s, whose stop would %s", point,
 				     is_inner ? "contains" : "lies in", its, other,
-				     is_inner ? "miss the copy of rbind" : "end it");
+				     is_inner ? "miss its copy" : "end it");
 	}
 	globfree(&marks);
 	return rc;

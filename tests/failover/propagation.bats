@@ -182,6 +182,7 @@ binds_end() {
 		start "${bind//|/$'\n'}"
 		await '@(running|halted*ended)*'
 		[[ $(ask read) == 'halted start here'*'is not empty'* ]]
+		inside jq -e .is_spared==1 "/run/holdfast/packages/$P/report"
 	done
 	bind_start source srv/other
 	[[ $(log) == *'is not empty, and the mount hides its files'* ]]
@@ -212,11 +213,11 @@ binds_end() {
 	folders
 	there 'mkdir srv/db/data'
 	bind_start source srv/db/data
-	for view in "fs_name $R/srv/db|fs_directory $R/srv/other|fs_mount_opt \"-o rbind\"" \
+	for view in "fs_name $R/srv/db|fs_directory $R/srv/other|fs_mount_opt \"-o "{rbind,'bind,slave'}\" \
 		"agent_name f|agent_type ocf:heartbeat:Filesystem$(printf '|agent_parameter %s' "device $R/srv/db" "directory $R/srv/other" 'fstype none' 'options rbind')"; do
 		P=view start "${view//|/$'\n'}"
 		P=view await '@(running|halted*ended)*'
-		[[ $(P=view ask read) == 'halted start here'*'miss the copy of rbind'* ]]
+		[[ $(P=view ask read) == 'halted start here'*'miss its copy'* ]]
 	done
 	view=("fs_name $R/srv/db" "fs_directory $R/srv/other" 'fs_mount_opt "-o rbind"' 'dependency_name d' "dependency_condition $P = up")
 	P=view start "${view[@]}"

@@ -171,6 +171,9 @@ static void placement_is_nothing_to_a_keeper(void **state)
 }
 
 #define AGENT(name) "agent_name x\nagent_type ocf:heartbeat:" name "\nagent_parameter "
+#define MOUNT(source) "fs_name " source "\nfs_directory /a/b\n"
+#define BIND(source, options) "fs_name " source "\nfs_directory /v\nfs_mount_opt " options "\n"
+#define NEEDS_P "dependency_name d\ndependency_condition p = up"
 #define MYSQL_Y "agent_name y\nagent_type ocf:heartbeat:mysql\nagent_parameter "
 #define SCRIPT(name) "agent_name x\nagent_type heartbeat:" name "\nagent_parameter "
 
@@ -228,6 +231,19 @@ static void rules_across_packages(void **state)
 		{ "fs_name x\nfs_directory /a",
 		  "fs_name x\nfs_directory /a/in\ndependency_name d\ndependency_condition p = up",
 		  NULL },
+		{ MOUNT("/dev/sdb"), BIND("/a/b/in", "bind"), "shows /a/b of package p" },
+		{ BIND("/a/b", "bind"), MOUNT("/dev/sdb"), "shows /a/b of package q" },
+		{ MOUNT("/dev/sdb"), BIND("/a/b", "bind") NEEDS_P, NULL },
+		{ MOUNT("/dev/sdb"), BIND("/a", "rbind"), NULL },
+		{ MOUNT("nfs:/x"), BIND("/a", "bind"), NULL },
+		{ MOUNT("nfs:/x"), BIND("/a", "rbind") NEEDS_P, "would outlast it" },
+		{ MOUNT("nfs:/x"), BIND("/", "bind,slave"), "would outlast it" },
+		{ MOUNT("nfs:/x"), BIND("/a/b", "bind") NEEDS_P, "would outlast it" },
+		{ MOUNT("nfs:/x"),
+		  AGENT("Filesystem") "device /a/b/in\nagent_parameter options bind",
+		  "would outlast it" },
+		{ "package_type multi_node\n" MOUNT("nfs:/x"), BIND("/a/b", "bind") NEEDS_P, NULL },
+		{ MOUNT("tmpfs"), BIND("/a", "rbind") NEEDS_P, NULL },
 		{ "script_log_file /a/log\nfs_name x\nfs_directory /a", "",
 		  "which package p must unmount" },
 		{ "script_log_file /a/log", "fs_name x\nfs_directory /a",
@@ -414,7 +430,7 @@ static void options_of_a_mount_are_whole_words(void **state)
 		     options_are_read_only("-o errors=remount-ro"));
 	assert_false(options_bind("-o context=\"a,bind,b\""));
 	assert_true(options_bind("-o context=\"a,b\",bind"));
-	assert_true(options_bind_recursively("-vR") && !options_bind_recursively("-o bind,x-R"));
+	assert_true(options_copy_inner_mounts("-vR") && !options_copy_inner_mounts("-o bind,x-R"));
 	assert_int_equal(options_propagation("-o bind,x-shared,comment=slave"), BIND_PRIVATE);
 	assert_int_equal(options_propagation("--rbind --make-rslave"), BIND_SLAVE);
 	assert_int_equal(options_propagation("-o bind,rshared"), BIND_SHARED);
