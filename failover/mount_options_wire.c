@@ -99,19 +99,16 @@ int options_bind(const char *list)
 	       last_of(list, (const char *const[]){ "bind", "--bind", "-B", NULL });
 }
 
-enum bind_propagation options_propagation(const char *list)
+int options_follow_source(const char *list)
 {
-	static const char *const shared[] = { "shared", "rshared", "--make-shared",
-					      "--make-rshared", NULL };
-	static const char *const slave[] = { "slave", "rslave", "--make-slave", "--make-rslave",
-					     NULL };
+	static const char *const words[] = { "slave",	      "rslave",		"--make-slave",
+					     "--make-rslave", "shared",		"rshared",
+					     "--make-shared", "--make-rshared", NULL };
 
-	return last_of(list, shared)  ? BIND_SHARED
-	       : last_of(list, slave) ? BIND_SLAVE
-				      : BIND_PRIVATE;
+	return last_of(list, words) != 0;
 }
 
 int options_copy_inner_mounts(const char *list)
 {
-	return is_recursive(list) || options_propagation(list) != BIND_PRIVATE;
+	return is_recursive(list) || options_follow_source(list);
 }

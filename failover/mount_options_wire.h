@@ -17,10 +17,8 @@ int options_are_read_only(const char *list);
 
 int options_bind(const char *list);
 
-/* Which later mounts pass between a bind mount and its source: none, those of the source, or all. See mount_namespaces(7). */
-enum bind_propagation { BIND_PRIVATE, BIND_SLAVE, BIND_SHARED };
-
-enum bind_propagation options_propagation(const char *list);
+/* Do they ask that later mounts inside the source reach a bind mount? "slave" and "shared" do. */
+int options_follow_source(const char *list);
 
 /* Does a bind mount get the mounts inside its source, at once or later? */
 int options_copy_inner_mounts(const char *list);

@@ -251,40 +251,6 @@ long mounted_row_field(const struct mounted_row *row, const char *name)
 	return at && at < row->rest ? strtol(at + strlen(name), NULL, 10) : 0;
 }
 
-static int ids_have(const long *ids, size_t count, long id)
-{
-	while (count && ids[count - 1] != id)
-		count--;
-	return count > 0;
-}
-
-int mounted_has_peers(const char *point)
-{
-	enum { IDS_MAX = 1024 };
-	FILE *file = table_await();
-	struct mounted_row row = { 0 };
-	long parents[IDS_MAX], groups[IDS_MAX];
-	size_t parents_count = 0, groups_count = 0;
-	int has_peers = 0;
-	const char *at;
-
-	while (parents_count < IDS_MAX && (at = mounted_row_next(file, &row)))
-		if (path_is_below(at, point))
-			parents[parents_count++] = strtol(row.words[1], NULL, 10);
-	for (rewind(file); groups_count < IDS_MAX && mounted_row_next(file, &row);)
-		if (ids_have(parents, parents_count, strtol(row.words[0], NULL, 10)))
-			groups[groups_count++] = mounted_row_field(&row, " shared:");
-	for (rewind(file); (at = mounted_row_next(file, &row));) {
-		const long group = mounted_row_field(&row, " shared:");
-
-		has_peers |= group && ids_have(groups, groups_count, group) &&
-			     strcmp(at, point) != 0 && !path_is_below(at, point);
-	}
-	free(row.line);
-	fclose(file);
-	return has_peers || parents_count == IDS_MAX;
-}
-
 const struct mounted *mounted_visible(const char *point, const struct mounted *stack, size_t count)
 {
 	while (count--)

@@ -49,9 +49,6 @@ int mounted_thaw(int folder);
 /* Does a path inside this folder lead to a mount? */
 int mounted_below(const char *point);
 
-/* Would an unmount below this folder reach a mount elsewhere, through a peer of its parent? */
-int mounted_has_peers(const char *point);
-
 /* Is it a file system on this block device, or with this number? */
 int mounted_is_of(const struct mounted *mounted, const char *number);
 

@@ -124,22 +124,34 @@ void mounts_append(struct mounts *mounts, const struct mount *mount)
 		abort();
 }
 
+/* A sandbox hides a folder by a cover, as for InaccessiblePaths=. The unmount of the master takes its copy from under that.
+ * The first that is found may be the last that is left, so its cover goes. */
+static int is_cover_to_keep(const struct mounts *mounts, const struct mount *parent,
+			    const char *point)
+{
+	return parent != mounts->all && parent->is_slave && !parent->parent &&
+	       strcmp(parent->point, point) == 0;
+}
+
 static void mount_add(struct mounts *mounts, const struct space *space,
 		      const struct mounted_row *row)
 {
+	const int is_slave = mounted_row_field(row, " master:") != 0;
 	const struct mount *parent = NULL;
 
 	if (mounts->count == MOUNTS_MAX)
 		return;
 	if (!is_meant(mounts, row->words, row->rest)) {
 		parent = mount_find(mounts, strtol(row->words[1], NULL, 10));
-		if (!parent || parent->space.pid != space->pid)
+		if (!parent || parent->space.pid != space->pid ||
+		    is_cover_to_keep(mounts, parent, row->words[4]))
 			return;
 	}
 	mounts_append(mounts, &(struct mount){ .id = strtol(row->words[0], NULL, 10),
 					       .space = *space,
 					       .point = row->words[4],
 					       .parent = parent,
+					       .is_slave = is_slave,
 					       .group = mounted_row_field(row, " shared:") });
 }
 
@@ -308,8 +320,10 @@ static int has_foreign_peers(const struct mounts *mounts, const struct mount *mo
 	return !is_of_device(mounts, mount) && mount->group;
 }
 
-/* Note the mounts whose group has a member there that is to stay. Returns 0 if the table cannot be read. */
-static int peers_note(const struct mounts *mounts, pid_t pid, char is_noted[MOUNTS_MAX])
+/* Note the mounts whose group has a member there that is to stay. One that is tied to ours goes with it.
+ * Returns 0 if the table cannot be read. */
+static int peers_note(const struct mounts *mounts, pid_t pid, mono_t until,
+		      char is_noted[MOUNTS_MAX])
 {
 	FILE *file = mounts_table_open(pid);
 	struct mounted_row row = { 0 };
@@ -318,10 +332,14 @@ static int peers_note(const struct mounts *mounts, pid_t pid, char is_noted[MOUN
 		return errno == ENOENT || errno == ESRCH || errno == EINVAL;
 	while (mounted_row_next(file, &row)) {
 		const long group = mounted_row_field(&row, " shared:");
+		const long id = strtol(row.words[0], NULL, 10);
 
-		if (group && !mount_find(mounts, strtol(row.words[0], NULL, 10)))
-			for (size_t i = 0; i < mounts->count; i++)
-				is_noted[i] |= mounts->all[i].group == group;
+		if (!group || mount_find(mounts, id))
+			continue;
+		for (size_t i = 0; i < mounts->count; i++)
+			if (mounts->all[i].group == group && !is_noted[i])
+				is_noted[i] = mono_reached(clock_now(), until) ||
+					      !mounts_are_tied(&mounts->all[i], pid, id);
 	}
 	free(row.line);
 	fclose(file);
@@ -332,19 +350,24 @@ static int peers_note(const struct mounts *mounts, pid_t pid, char is_noted[MOUN
  * under its root. */
 static void peers_judge(struct mounts *mounts)
 {
+	const mono_t until = mono_add_ms(clock_now(), ROUND_MS);
 	char is_noted[MOUNTS_MAX] = { 0 };
 	int is_needed = 0;
 
 	for (size_t i = 0; i < mounts->count; i++)
 		is_needed |= has_foreign_peers(mounts, &mounts->all[i]);
-	if (!is_needed || mounts->unread || !peers_note(mounts, getpid(), is_noted))
+	if (!is_needed || mounts->unread || !peers_note(mounts, getpid(), until, is_noted))
 		return;
 	for (size_t i = 0; i < mounts->spaces_count; i++)
-		if (!peers_note(mounts, mounts->spaces[i].pid, is_noted))
+		if (!peers_note(mounts, mounts->spaces[i].pid, until, is_noted))
 			return;
-	for (size_t i = 0; i < mounts->count; i++)
-		if (!is_noted[i])
+	/* Parents come first. What lies below a foreign peer is tied to ours, and is to stay all the same. */
+	for (size_t i = 0; i < mounts->count; i++) {
+		const struct mount *parent = mounts->all[i].parent;
+
+		if (!is_noted[i] && !(parent && has_foreign_peers(mounts, parent)))
 			mounts->all[i].group = 0;
+	}
 }
 
 /* Stop propagation from a mount. One that is covered is reached through its parent. 0, or -1. */
@@ -587,6 +610,28 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 	return has_stayed;
 }
 
+static void mounts_find(struct mounts *mounts, const char *number, const struct mounts_only *only)
+{
+	*mounts = (struct mounts){ .number = number, .only = only };
+	mounts_processes_each(whole_space_look, mounts);
+	mounts_processes_each(space_look, mounts);
+	peers_judge(mounts);
+}
+
+int mounts_need_isolation(const char *number, const struct mounts_only *only)
+{
+	static struct mounts mounts;
+	int is_needed = 0;
+
+	mounts_find(&mounts, number, only);
+	for (size_t i = 0; i < mounts.count; i++)
+		is_needed |= mounts.all[i].parent &&
+			     has_foreign_peers(&mounts, mounts.all[i].parent);
+	is_needed |= mounts.unread > 0;
+	mounts_free(&mounts);
+	return is_needed;
+}
+
 size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
 		  enum mounts_search search)
 {
@@ -598,10 +643,7 @@ size_t mounts_end(const char *number, const struct mounts_only *only, int signal
 	};
 	size_t found;
 
-	mounts = (struct mounts){ .number = number, .only = only };
-	mounts_processes_each(whole_space_look, &mounts);
-	mounts_processes_each(space_look, &mounts);
-	peers_judge(&mounts);
+	mounts_find(&mounts, number, only);
 	if (unmount_each(&mounts, 0, &round) && signal) {
 		const size_t first_tied = mounts.count;
 

@@ -7,7 +7,7 @@
  * Any user can make a mount namespace (with a user namespace), which has its own copy of each mount. So the mounts
  * of all namespaces are looked at.
  *
- * What is mounted on or below a mount of the device is unmounted first, and its users are ended too.
+ * What is mounted on or below a mount of the device is unmounted first, and its users are ended too. The cover of a slave stays.
  * So are those of a mount that keeps it busy by propagation: mounts_tied.c.
  *
  * Killing cannot win against a loop that starts the next user at once. A barrier does:
@@ -45,6 +45,9 @@ struct mounts_only {
  * S1: a mount table that cannot be read counts as one. */
 size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
 		  enum mounts_search search);
+
+/* Would mounts_end() make one of them private, so that an unmount below it does not reach a peer that is to stay? */
+int mounts_need_isolation(const char *number, const struct mounts_only *only);
 
 /* A copy that a user namespace has locked ends with all processes of its mount namespace. From now on mounts_end() first asks
  * this of one of them, and leaves them alone if it says so. NULL: it asks nobody. */

@@ -26,6 +26,7 @@ struct mount {
 	const struct mount *parent; /* not NULL: it is here only because it lies below that */
 	long tied_below; /* not 0: only because it is tied to another; the id of its parent */
 	long group; /* of its peers, to which unmounts below it propagate; 0: none that must be spared */
+	int is_slave;
 	int error; /* of its unmount in this round */
 };
 
@@ -63,6 +64,9 @@ int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo);
 
 /* Append the mounts that the kernel would unmount with the busy ones. It takes about 2 s at most. */
 void mounts_tied_add(struct mounts *mounts);
+
+/* Does the mount `id`, as that process sees it, stand on the same folder of a peer of this one's parent? */
+int mounts_are_tied(const struct mount *mount, pid_t pid, long id);
 
 /* Does this process still see that one? */
 int mounts_tied_is_there(const struct mount *mount, pid_t pid);

@@ -63,6 +63,15 @@ static void table_add(struct tables *tables, const struct space *space)
 		fclose(file);
 }
 
+static void tables_free(struct tables *tables)
+{
+	for (size_t i = 0; i < tables->count; i++) {
+		free(tables->all[i].root);
+		free(tables->all[i].point);
+	}
+	free(tables->all);
+}
+
 static struct entry *entry_find(const struct tables *tables, long id)
 {
 	for (size_t i = 0; i < tables->count; i++)
@@ -153,11 +162,31 @@ void mounts_tied_add(struct mounts *mounts)
 	for (size_t i = 0; i < count; i++)
 		if (mounts->all[i].error == EBUSY)
 			propagation_follow(mounts, &tables, mounts->all[i].id);
-	for (size_t i = 0; i < tables.count; i++) {
-		free(tables.all[i].root);
-		free(tables.all[i].point);
-	}
-	free(tables.all);
+	tables_free(&tables);
+}
+
+/* The peer group of its parent; 0: none, or not known. */
+static long parent_group_find(pid_t pid, long id, char folder[2 * PATH_MAX])
+{
+	struct tables tables = { .until = mono_add_ms(clock_now(), SEARCH_MS) };
+	const struct space space = { .pid = pid };
+	const struct entry *it, *parent;
+	long group;
+
+	table_add(&tables, &space);
+	it = entry_find(&tables, id);
+	parent = it ? entry_find(&tables, it->parent) : NULL;
+	group = parent && folder_find(parent, it, folder) ? parent->group : 0;
+	tables_free(&tables);
+	return group;
+}
+
+int mounts_are_tied(const struct mount *mount, pid_t pid, long id)
+{
+	char folder[2 * PATH_MAX], other[2 * PATH_MAX];
+	const long group = parent_group_find(mount->space.pid, mount->id, folder);
+
+	return group && parent_group_find(pid, id, other) == group && strcmp(folder, other) == 0;
 }
 
 int mounts_tied_is_there(const struct mount *mount, pid_t pid)

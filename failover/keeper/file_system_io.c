@@ -33,6 +33,7 @@
 #include "host/device.h"
 #include "host/mount_point.h"
 #include "host/mounted.h"
+#include "host/mounts.h"
 #include "host/trust.h"
 
 /* ---- what it is ---- */
@@ -327,10 +328,8 @@ static int device_prepare(const struct keeper *keeper, const struct resource *re
 		       : source_identity_check(keeper, name, source, err);
 }
 
-/* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that.
- * And the stop can detach the hidden copies of a shared bind mount only if the folder is empty. */
-static int bare_close(int folder, const char *point, const char *type, const char *source,
-		      const char *options, struct err *err)
+/* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */
+static void bare_close(int folder, const char *point, const char *type, const char *source)
 {
 	struct stat bare, found;
 	int rc;
@@ -339,23 +338,16 @@ static int bare_close(int folder, const char *point, const char *type, const cha
 	if (is_in_memory(type, source) ||
 	    (fstat(folder, &bare) == 0 && stat(source, &found) == 0 &&
 	     bare.st_dev == found.st_dev && bare.st_ino == found.st_ino))
-		return 0;
-	if (!mount_point_is_empty(folder)) {
-		if (options_bind(options) && options_propagation(options) == BIND_SHARED)
-			return err_set(err, RC_UNSUPPORTED, "move its files away",
-				       "%.200s: is not empty, so a shared bind mount on it might "
-				       "never stop",
-				       point);
+		return;
+	if (!mount_point_is_empty(folder))
 		keeper_say("%s: is not empty, and the mount hides its files; move them away, for "
 			   "they can be written, and can keep a stop from freeing the disk",
 			   point);
-	}
 	rc = mount_point_close(folder);
 	if (rc)
 		keeper_say("%s: cannot be made immutable: %s; what is written there while nothing "
 			   "is mounted stays on this node",
 			   point, strerror(-rc));
-	return 0;
 }
 
 /* Returns 0 if the folder has no name any more. */
@@ -416,8 +408,8 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 			       : err_set(err, RC_CONFIG, "check fs_name",
 					 "%.200s: is no block device", source);
 	}
-	if (bare_close(folder, point, resource->fs.type, source, resource->fs.mount_options, err) ||
-	    taken_write(keeper, resource, number, NULL, resource->name, point, err) ||
+	bare_close(folder, point, resource->fs.type, source);
+	if (taken_write(keeper, resource, number, NULL, resource->name, point, err) ||
 	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
 		return err->rc;
 	if (!point_find(handle, after) || strcmp(point, after) == 0)
@@ -474,18 +466,30 @@ int file_system_fuse_end(const struct keeper *keeper, const struct resource *res
 	return 0;
 }
 
-/* Do mounts lie below it, or did they at an earlier call of this stop? Their unmounts must not propagate to a peer, so neither does its own.
- * S11: a sandbox of systemd then keeps a copy that no mount table shows, and that would hold the disk of the source. */
-static int had_mounts_below(const struct keeper *keeper, const struct resource *resource,
-			    const char *point)
+static int needs_isolation(const char *point)
+{
+	struct mounted stack[MOUNTED_MAX];
+
+	for (size_t i = mounted_below(point) ? mounted_at(point, stack) : 0; i--;)
+		if (mounts_need_isolation(
+			    stack[i].number,
+			    &(struct mounts_only){ .point = point, .origin = stack[i].origin }))
+			return 1;
+	return 0;
+}
+
+/* Is a mount there made private by this stop, now or at an earlier call? Then the unmounts below it do not propagate.
+ * S11: a sandbox of systemd keeps a copy that no mount table shows, and that would hold the disk of the source. */
+static int is_isolated(const struct keeper *keeper, const struct resource *resource,
+		       const char *point)
 {
 	struct err err;
 	char text[8];
 
-	if (!mounted_below(point))
-		return storage_marked_as(keeper, resource, "nested", text, sizeof text);
-	if (storage_mark_as(keeper, resource, "nested", point, &err))
-		keeper_say("%s: cannot note the mounts below it: %s", point, err.text);
+	if (!needs_isolation(point))
+		return storage_marked_as(keeper, resource, "isolated", text, sizeof text);
+	if (storage_mark_as(keeper, resource, "isolated", point, &err))
+		keeper_say("%s: cannot note that it has peers: %s", point, err.text);
 	return 1;
 }
 
@@ -493,13 +497,13 @@ static int all_end(const struct keeper *keeper, const struct resource *resource,
 		   const struct taken *taken, struct err *err)
 {
 	const int may_hide_copies = !taken->number[0] &&
-				    had_mounts_below(keeper, resource, taken->point);
+				    is_isolated(keeper, resource, taken->point);
 
 	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err))
 		return err->rc;
 	if (may_hide_copies)
 		taken_copies_detach(taken);
-	storage_unmark_as(keeper, resource, "nested");
+	storage_unmark_as(keeper, resource, "isolated");
 	if (storage_caches_end(keeper, resource, err))
 		return err->rc;
 	storage_unmark(keeper, resource);
@@ -566,7 +570,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	struct err ignored;
 	struct stat found;
 	size_t count;
-	int folder, is_device, rc;
+	int folder, is_device;
 
 	if (!device || !directory)
 		return 0;
@@ -599,11 +603,8 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	folder = trust_folder_open(point, 0, NULL, err);
 	if (folder < 0)
 		return err->rc;
-	rc = bare_close(folder, point, package_agent_setting(resource, "Filesystem", "fstype"),
-			source, options, err);
+	bare_close(folder, point, package_agent_setting(resource, "Filesystem", "fstype"), source);
 	close(folder);
-	if (rc)
-		return rc;
 	/* Its start must mount the device that was checked. */
 	if (!device_name_is_tag(device))
 		environment_set("OCF_RESKEY_device", "%s", source);
@@ -680,7 +681,7 @@ static int bind_isolate(const struct keeper *keeper, const struct resource *reso
 	char point[PATH_MAX];
 
 	if (!realpath(package_mount_point(resource), point) ||
-	    !had_mounts_below(keeper, resource, point) || !mounted_has_peers(point))
+	    !is_isolated(keeper, resource, point))
 		return 0;
 	/* EINVAL: nothing is mounted there. */
 	if (mount(NULL, point, NULL, MS_REC | MS_PRIVATE, NULL) == 0 || errno == EINVAL)

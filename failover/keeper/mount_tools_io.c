@@ -78,10 +78,8 @@ int fsck_run(const struct resource *resource, const char *source, struct err *er
 
 int bind_begin(struct mount_bind *bind, const char *options, const char *directory, struct err *err)
 {
-	const enum bind_propagation propagation = options_propagation(options);
-	const int is_apart = options_bind(options) && propagation != BIND_SHARED;
-	const int rc = mount_bind_begin(bind, is_apart ? directory : NULL,
-					propagation == BIND_SLAVE);
+	const int rc = mount_bind_begin(bind, options_bind(options) ? directory : NULL,
+					options_follow_source(options));
 
 	return rc ? err_set(err, RC_UNSUPPORTED, "it needs Linux 5.8, and a free mount namespace",
 			    "%.200s: cannot make a bind mount: %s", directory, strerror(-rc))

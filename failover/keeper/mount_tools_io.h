@@ -22,8 +22,8 @@ int mount_run(const struct keeper *keeper, const struct resource *resource, cons
 /* Once, and never lazily. */
 int umount_run(const struct resource *resource, const char *point, struct err *err);
 
-/* Around a program that mounts with these options, which may be NULL. A bind mount is cut off from its source, unless they say
- * "slave" or "shared". The second is for a first that has returned 0. It passes the program's `status` on, or returns RC_STATE. */
+/* Around a program that mounts with these options, which may be NULL. A bind mount is never a peer of its source.
+ * The second is for a first that has returned 0. It passes the program's `status` on, or returns RC_STATE. */
 int bind_begin(struct mount_bind *bind, const char *options, const char *directory,
 	       struct err *err);
 int bind_finish(struct mount_bind *bind, int status, struct err *err);

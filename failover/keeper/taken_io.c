@@ -4,6 +4,7 @@
  */
 #include "failover/keeper/taken_io.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <libgen.h>
@@ -270,9 +271,11 @@ int taken_copies_detach(const struct taken *taken)
 		return 1;
 	rc = mount_point_replace(taken->point);
 	if (rc)
-		keeper_say("%s: cannot be made anew, to detach it in other mount namespaces: %s; "
-			   "keep it empty, and the folder above it writable",
-			   taken->point, strerror(-rc));
+		keeper_say(
+			"%s: cannot be made anew, to detach it in other mount namespaces: %s; %s",
+			taken->point, strerror(-rc),
+			rc == -EBUSY ? "see findmnt for a copy on another path, and unmount it"
+				     : "keep it empty, and the folder above it writable");
 	else
 		keeper_say("%s: made anew, to detach it in other mount namespaces", taken->point);
 	return 1;

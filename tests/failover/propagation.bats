@@ -152,7 +152,9 @@ binds_end() {
 		P=$P-bind await 'running*'
 		there "mount --mkdir -t tmpfs sub srv/db/lost+found/sub; $2"
 		P=$P-bind halt
-		there 'mountpoint srv/db/lost+found/sub; ! mountpoint srv/other'
+		inside pkill -xf 'sleep 1081' || true
+		eventually is_gone 'sleep 1081'
+		there 'mountpoint srv/db/lost+found/sub; ! { mountpoint srv/other || mountpoint inner/other; }'
 		ask tell halted
 		await '@(halted*ended|blocked)*'
 		[[ $(ask read) == 'halted none none'* ]]
@@ -166,33 +168,20 @@ binds_end() {
 	there 'touch srv/other/index.html'
 	binds_end bind,unbindable 'mount --bind srv/db srv/other/sub'
 	binds_end bind,slave 'mountpoint srv/other/sub'
-}
-
-@test "S11: nor does one that was asked to be shared, if its bare folder is empty" {
-	folders
 	binds_end bind,shared 'mountpoint srv/other/sub'
+	P=$P-bind logged 'is not empty, and the mount hides its files'
 }
 
-@test "S11: on a folder with files that one is refused, and another bind mount warns" {
-	local bind
+@test "S11: nor one whose folder has a second path" {
 	folders
-	there 'touch srv/other/index.html'
-	for bind in "fs_name $R/source|fs_directory $R/srv/other|fs_mount_opt \"-o bind,shared\"" \
-		"agent_name f|agent_type ocf:heartbeat:Filesystem$(printf '|agent_parameter %s' "device $R/source" "directory $R/srv/other" 'fstype none' 'options bind,rshared')"; do
-		start "${bind//|/$'\n'}"
-		await '@(running|halted*ended)*'
-		[[ $(ask read) == 'halted start here'*'is not empty'* ]]
-		inside jq -e .is_spared==1 "/run/holdfast/packages/$P/report"
-	done
-	bind_start source srv/other
-	[[ $(log) == *'is not empty, and the mount hides its files'* ]]
-	halt
+	there 'touch srv/other/index.html; mount --bind srv inner'
+	binds_end bind 'mount -t tmpfs own srv/other/sub; mount --mkdir -t tmpfs deep srv/other/sub/deep; mountpoint inner/other/sub/deep'
 }
 
 @test "S11: nor one that has a peer in a container" {
 	folders
 	binds_end bind "mount -t tmpfs own srv/other/sub; mount -t tmpfs --make-private cell inner; mkdir -p inner/volume
-		unshare --mount --propagation unchanged sh -ec 'mount --rbind srv/other inner/volume; setsid -f sleep 20' >/dev/null 2>&1"
+		unshare --mount --propagation unchanged sh -ec 'mount --rbind srv/other inner/volume; setsid -f sleep 1081' >/dev/null 2>&1"
 }
 
 @test "a bind mount keeps its options, and no later mount passes between it and its source" {
@@ -208,6 +197,56 @@ binds_end() {
 	there 'mountpoint srv/other/sub; ! mountpoint srv/db'
 }
 
+@test "nor between the mounts inside them; and what a container has on that folder stays" {
+	folders
+	there 'mkdir srv/other/sub; mount -t tmpfs sub srv/other/sub'
+	user 1091 'mount -t tmpfs his srv/db; touch srv/db/his; cd /' unshare --mount
+	start "fs_name $R/srv/other" "fs_directory $R/srv/db" 'fs_mount_opt "-o rbind"'
+	await 'running*'
+	there 'mount --mkdir -t tmpfs later srv/other/sub/later; ! mountpoint srv/db/sub/later'
+	halt
+	inside test -e "/proc/$(pid_of 'sleep 1091')/root$R/srv/db/his"
+}
+
+@test "the source of an rbind by hand keeps its mounts at any depth" {
+	folders
+	there 'mount -t tmpfs a srv/other; mount --mkdir -t tmpfs b srv/other/b; mount --mkdir -t tmpfs c srv/other/b/c'
+	bind_start
+	there 'mount --mkdir --rbind srv/other srv/db/sys'
+	halt
+	there 'mountpoint srv/other/b/c'
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' \
+		'agent_parameter '{"device $R/source","directory $R/srv/db",'fstype none','options bind','force_unmount safe'}
+	await 'running*'
+	there 'mount --rbind srv/other srv/db/sys'
+	halt
+	there 'mountpoint srv/other/b/c'
+}
+
+@test "a sandbox from which the folder is hidden keeps its cover, also if the mount is busy" {
+	local pid
+	folders
+	there 'touch source/secret'
+	user 1101 'mount --bind inner srv/db; cd /' unshare --mount --propagation slave
+	pid=$(pid_of 'sleep 1101')
+	bind_start
+	user 1102 'cd srv/db'
+	halt
+	bind_start
+	inside test ! -e "/proc/$pid/root$R/srv/db/secret"
+	halt
+}
+
+@test "S11: a bind mount that cannot be made apart is not made at all" {
+	folders
+	text "fs_name $R/source" "fs_directory $R/srv/db" 'fs_mount_opt "-o bind"' >"$T/text"
+	inside strace -fo /dev/null -e inject=unshare:error=ENOSPC "$HOLDFAST_BUILD/tests/keeper_ask" start "$P" running <"$T/text" &
+	eventually logged 'cannot make a bind mount'
+	await 'halted*ended*'
+	wait $!
+}
+
 @test "S11: no rbind copies the mount of another package, unless it depends on that" {
 	local view
 	folders
@@ -218,6 +257,7 @@ binds_end() {
 		P=view start "${view//|/$'\n'}"
 		P=view await '@(running|halted*ended)*'
 		[[ $(P=view ask read) == 'halted start here'*'miss its copy'* ]]
+		inside jq -e .is_spared==1 /run/holdfast/packages/view/report
 	done
 	view=("fs_name $R/srv/db" "fs_directory $R/srv/other" 'fs_mount_opt "-o rbind"' 'dependency_name d' "dependency_condition $P = up")
 	P=view start "${view[@]}"

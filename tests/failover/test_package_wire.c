@@ -431,9 +431,9 @@ static void options_of_a_mount_are_whole_words(void **state)
 	assert_false(options_bind("-o context=\"a,bind,b\""));
 	assert_true(options_bind("-o context=\"a,b\",bind"));
 	assert_true(options_copy_inner_mounts("-vR") && !options_copy_inner_mounts("-o bind,x-R"));
-	assert_int_equal(options_propagation("-o bind,x-shared,comment=slave"), BIND_PRIVATE);
-	assert_int_equal(options_propagation("--rbind --make-rslave"), BIND_SLAVE);
-	assert_int_equal(options_propagation("-o bind,rshared"), BIND_SHARED);
+	assert_false(options_follow_source("-o bind,x-shared,comment=slave"));
+	assert_true(options_follow_source("--rbind --make-rslave") &&
+		    options_follow_source("-o bind,rshared"));
 }
 
 static void no_other_word_reaches_mount(void **state)
