@@ -114,6 +114,9 @@ const char *package_agent_setting(const struct resource *resource, const char *a
 const char *package_mount_point(const struct resource *r);
 const char *package_mount_options(const struct resource *r);
 
+/* Such a mount stores nothing, and shares nothing with another node. */
+int package_mount_is_in_memory(const struct resource *r);
+
 /* Agents call it pid, pidfile, pid_file, or that behind their own name. */
 int package_setting_is_pid_file(const struct package_setting *setting);
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/path.h"
+#include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 
 /* A script of Heartbeat 1 takes ADDRESS/BITS/INTERFACE. */
@@ -154,6 +155,16 @@ const char *package_mount_options(const struct resource *r)
 {
 	return r->kind == RESOURCE_FILE_SYSTEM ? r->fs.mount_options
 					       : package_agent_setting(r, "Filesystem", "options");
+}
+
+int package_mount_is_in_memory(const struct resource *r)
+{
+	const int is_own = r->kind == RESOURCE_FILE_SYSTEM;
+	const char *type = is_own ? r->fs.type : package_agent_setting(r, "Filesystem", "fstype");
+	const char *source = is_own ? r->name : package_agent_setting(r, "Filesystem", "device");
+
+	return type && source && options_have("tmpfs ramfs hugetlbfs", type) &&
+	       !strpbrk(source, "/=");
 }
 
 /* A name like "tmpfs" is no device. Nor is the folder or server that an agent mounts. */

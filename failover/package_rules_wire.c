@@ -47,11 +47,8 @@ static int bind_shows(const struct resource *bind, const struct resource *other)
 
 	if (!source || !point)
 		return 0;
-	if (paths_equal(source, point) || path_is_below(source, point))
-		return 1;
-	/* The stop of a disk finds each copy by its device. */
-	return options_copy_inner_mounts(options) && path_is_below(point, source) &&
-	       !resource_use(other).device;
+	return paths_equal(source, point) || path_is_below(source, point) ||
+	       (options_copy_inner_mounts(options) && path_is_below(point, source));
 }
 
 /* S11: nothing tells a copy of NFS, or of a bind mount, from another mount of its source. So no stop ends it, and it would be
@@ -59,12 +56,10 @@ static int bind_shows(const struct resource *bind, const struct resource *other)
 static int bind_check(const struct package *package, const struct resource *bind,
 		      const struct package *owner, const struct resource *other, struct err *err)
 {
-	struct resource_use use;
-
 	if (!bind_shows(bind, other))
 		return 0;
-	use = resource_use(other);
-	if (owner->type == PACKAGE_FAILOVER && !use.device && strchr(use.source ?: "", '/'))
+	if (owner->type == PACKAGE_FAILOVER && !resource_use(other).device &&
+	    !package_mount_is_in_memory(other))
 		return err_set(err, RC_CONFIG, "put both mounts into one package",
 			       "package %s: its bind mount shows %s of package %s, which has no "
 			       "device, and so would outlast it",

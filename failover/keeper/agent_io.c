@@ -484,13 +484,6 @@ static int handover_undo(const struct agent *agent, struct err *err)
 		       "it has had systemd start %.100s", basename(agent->path));
 }
 
-static int was_started;
-
-int agent_was_started(void)
-{
-	return was_started;
-}
-
 static int start_run(struct agent *agent, struct err *err)
 {
 	const struct resource *resource = agent->resource;
@@ -498,7 +491,7 @@ static int start_run(struct agent *agent, struct err *err)
 
 	if (bind_begin(&bind, package_mount_options(resource), package_mount_point(resource), err))
 		return err->rc;
-	was_started = 1;
+	call_try_begins();
 	return bind_finish(&bind, agent_run(agent, "start", resource->start_ms, 0, err), err);
 }
 

@@ -390,12 +390,19 @@ int call_is_unprepared(unsigned item)
 	return unprepared && unprepared != MAP_FAILED && unprepared[item];
 }
 
-/* The keeper itself has refused the start. For a unit that is always before systemd is asked, and for a file system before mount(8). */
+static int has_tried;
+
+void call_try_begins(void)
+{
+	has_tried = 1;
+}
+
+/* The keeper itself has refused the start. For a unit that is always before systemd is asked. */
 static int is_refused_unasked(const struct resource *resource, int rc)
 {
-	return rc == RC_UNSUPPORTED &&
-	       (resource->kind == RESOURCE_UNIT || resource->kind == RESOURCE_FILE_SYSTEM ||
-		(resource->kind == RESOURCE_AGENT && !agent_was_started()));
+	if (resource->kind == RESOURCE_AGENT || resource->kind == RESOURCE_FILE_SYSTEM)
+		return !has_tried;
+	return resource->kind == RESOURCE_UNIT && rc == RC_UNSUPPORTED;
 }
 
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,

@@ -73,12 +73,6 @@ static int exposed_refuse(const char *directory, const char *what, struct err *e
 		directory, what);
 }
 
-/* These store nothing, and share nothing with another node. */
-static int is_in_memory(const char *type, const char *source)
-{
-	return type && options_have("tmpfs ramfs hugetlbfs", type) && !strchr(source, '/');
-}
-
 /* S11: the stop finds a mount without a block device only by its path. A device may appear later. */
 static int path_is_needed(const struct resource *resource)
 {
@@ -86,7 +80,7 @@ static int path_is_needed(const struct resource *resource)
 	struct stat found;
 
 	if (source[0] != '/')
-		return !device_name_is_tag(source) && !is_in_memory(resource->fs.type, source);
+		return !device_name_is_tag(source) && !package_mount_is_in_memory(resource);
 	return source[1] == '/' || (stat(source, &found) == 0 && !S_ISBLK(found.st_mode));
 }
 
@@ -329,13 +323,14 @@ static int device_prepare(const struct keeper *keeper, const struct resource *re
 }
 
 /* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */
-static void bare_close(int folder, const char *point, const char *type, const char *source)
+static void bare_close(const struct resource *resource, int folder, const char *point,
+		       const char *source)
 {
 	struct stat bare, found;
 	int rc;
 
 	/* A folder that is bound to itself would stay closed. */
-	if (is_in_memory(type, source) ||
+	if (package_mount_is_in_memory(resource) ||
 	    (fstat(folder, &bare) == 0 && stat(source, &found) == 0 &&
 	     bare.st_dev == found.st_dev && bare.st_ino == found.st_ino))
 		return;
@@ -360,7 +355,7 @@ static int point_find(const char *handle, char point[PATH_MAX])
 }
 
 /* The stop of a package ends all mounts of its file systems, so also one that is bound to a folder there.
- * S11: but it misses the copies of a mount without a device. packages_check() refuses both, unless a link leads there. */
+ * S11: but it misses the copies of a mount without a device, and of FUSE. packages_check() refuses both, unless a link leads there. */
 static int bound_check(const struct keeper *keeper, const char *source, const char *options,
 		       struct err *err)
 {
@@ -402,13 +397,13 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 		if (device_prepare(keeper, resource, resource->name, source, err) ||
 		    (!device_is_read_only(number) && fsck_run(resource, source, err)))
 			return err->rc;
-	} else if (is_foreign && !is_in_memory(resource->fs.type, source)) {
+	} else if (is_foreign && !package_mount_is_in_memory(resource)) {
 		return path_is_needed(resource)
 			       ? exposed_refuse(directory, "a mount that has no device", err)
 			       : err_set(err, RC_CONFIG, "check fs_name",
 					 "%.200s: is no block device", source);
 	}
-	bare_close(folder, point, resource->fs.type, source);
+	bare_close(resource, folder, point, source);
 	if (taken_write(keeper, resource, number, NULL, resource->name, point, err) ||
 	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
 		return err->rc;
@@ -520,7 +515,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 
 	if (!taken.point)
 		return storage_caches_end(keeper, resource, err);
-	taken.has_copies = !taken.number[0] && !is_in_memory(resource->fs.type, taken.source);
+	taken.has_copies = !taken.number[0] && !package_mount_is_in_memory(resource);
 	if (count && taken_is(&taken, &stack[count - 1])) {
 		/* umount(8) would follow a link that a user has just put there. taken_end() does not. */
 		if (!file_system_is_exposed(taken.point))
@@ -603,7 +598,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	folder = trust_folder_open(point, 0, NULL, err);
 	if (folder < 0)
 		return err->rc;
-	bare_close(folder, point, package_agent_setting(resource, "Filesystem", "fstype"), source);
+	bare_close(resource, folder, point, source);
 	close(folder);
 	/* Its start must mount the device that was checked. */
 	if (!device_name_is_tag(device))
@@ -644,11 +639,10 @@ int file_system_agent_end(const struct keeper *keeper, const struct resource *re
 			  struct err *err)
 {
 	struct taken taken = { .is_device_only = 1 };
-	const char *type = package_agent_setting(resource, "Filesystem", "fstype");
 
 	if (!taken_read(keeper, resource, &taken))
 		return 0;
-	taken.has_copies = !taken.number[0] && !is_in_memory(type, taken.source);
+	taken.has_copies = !taken.number[0] && !package_mount_is_in_memory(resource);
 	return all_end(keeper, resource, &taken, err);
 }
 

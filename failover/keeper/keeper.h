@@ -45,9 +45,6 @@ enum agent_sight agent_probe(const struct keeper *keeper, const struct resource 
 enum agent_sight agent_after_crash(const struct keeper *keeper, const struct resource *resource,
 				   int stops);
 
-/* Has this call run an agent's start? */
-int agent_was_started(void);
-
 int agent_is_stop_trusted(const struct resource *resource);
 
 /* By its order holdfast-handover.service would wait for all units that are starting, and a shutdown would pass it by. */
@@ -178,6 +175,9 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 
 /* Has the last call of this keeper on that item not got as far as its resource? */
 int call_is_unprepared(unsigned item);
+
+/* A driver says that it runs an agent's start, fsck or mount now. What has failed before that never fails fast. */
+void call_try_begins(void);
 
 /* SIGKILL to all processes of the package, also to those of its units. It does not wait. */
 void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core);

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "failover/keeper/keeper.h"
 #include "failover/mount_options_wire.h"
 #include "host/clock.h"
 
@@ -69,6 +70,7 @@ int fsck_run(const struct resource *resource, const char *source, struct err *er
 	if (!answers_questions(&command))
 		word_add(&command, "-a");
 	word_add(&command, source);
+	call_try_begins();
 	status = keeper_run(command.argv, NULL, 0, err);
 	if (status > FSCK_CORRECTED)
 		return err_set(err, RC_STATE, SEE_LOG, "%s: fsck has ended with status %d",
@@ -112,8 +114,10 @@ int mount_run(const struct keeper *keeper, const struct resource *resource, cons
 	for (uint32_t tries = 0;; tries++) {
 		struct mount_bind bind;
 
-		if (bind_begin(&bind, options, handle ? NULL : resource->fs.directory, err) == 0 &&
-		    bind_finish(&bind, keeper_run(command.argv, NULL, 0, err), err) == 0)
+		if (bind_begin(&bind, options, handle ? NULL : resource->fs.directory, err))
+			return err->rc;
+		call_try_begins();
+		if (bind_finish(&bind, keeper_run(command.argv, NULL, 0, err), err) == 0)
 			return 0;
 		if (tries == keeper->package->mount_retries)
 			return err->rc;

@@ -110,8 +110,7 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 	return storage_mark(keeper, resource, mark, err);
 }
 
-/* The rules across packages compare the paths as they are written, and a link leads past them.
- * A mark without a device begins with a blank. */
+/* The rules across packages compare the paths as they are written, and a link leads past them. */
 static int others_check(const struct keeper *keeper, const char *point, int is_inner,
 			struct err *err)
 {
@@ -128,8 +127,7 @@ static int others_check(const struct keeper *keeper, const char *point, int is_i
 		text[got > 0 ? got : 0] = '\0';
 		its = strrchr(text, '\n');
 		if (its && *++its == '/' &&
-		    (is_inner ? text[0] == ' ' && path_is_below(its, point)
-			      : path_is_below(point, its)) &&
+		    (is_inner ? path_is_below(its, point) : path_is_below(point, its)) &&
 		    !package_runs_with(keeper->package, other))
 			rc = err_set(err, RC_UNSUPPORTED,
 				     "let it depend on that package, with same_node",

@@ -59,7 +59,7 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 /* RC_UNSUPPORTED: this real path lies in the mount of another package here, which the keeper's does not run with. */
 int taken_outer_check(const struct keeper *keeper, const char *point, struct err *err);
 
-/* The same if such a mount lies inside it, and has no device. */
+/* The same if such a mount lies inside it. */
 int taken_inner_check(const struct keeper *keeper, const char *point, struct err *err);
 
 /* Is its block device held by the kernel, or can nobody tell? A dead one counts as free. */

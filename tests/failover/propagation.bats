@@ -266,6 +266,29 @@ binds_end() {
 	there 'mountpoint srv/db/data'
 }
 
+@test "a mount fails fast only once its tool has run" {
+	folders
+	there 'mount -t tmpfs other srv/db'
+	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $R/srv/db"
+	await 'halted*ended*'
+	inside jq -e .is_spared==1 "/run/holdfast/packages/$P/report"
+	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $R/srv/other" 'fs_mount_opt "-o nonsense"'
+	await 'halted*ended*'
+	inside jq -e .is_spared==0 "/run/holdfast/packages/$P/report"
+}
+
+@test "S1: a mount table that cannot be read may have a copy" {
+	folders
+	bind_start
+	user 1111 'cd srv/db' unshare --mount
+	opens_fail "/proc/$(pid_of 'sleep 1111')/mountinfo"
+	ask tell halted
+	eventually opens_have_failed
+	inside pkill -x strace || true
+	await 'halted none none*'
+	is_gone 'sleep 1111'
+}
+
 @test "S11: a peer of the disk inside a tmpfs leaves no hidden copy" {
 	local device held
 	folders

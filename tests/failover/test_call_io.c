@@ -194,11 +194,6 @@ int pid_files_hide(const struct keeper *k, const struct resource *agent)
 	return 0;
 }
 
-int agent_was_started(void)
-{
-	return 1;
-}
-
 int launch_was_unable(void)
 {
 	return 0;
