@@ -373,36 +373,35 @@ static int call_prepare(const struct keeper *keeper, const struct keeper_core *c
 	return 0;
 }
 
-/* A byte for each item, which the keeper shares with its calls. So it needs no room in /run, and tells of a call that hangs. */
-static volatile char *unprepared;
+/* A byte for each item, which the keeper shares with its calls. So it needs no room in /run, and tells of a call that hangs.
+ * The next keeper has its own, so it spares a start that it has not forked. */
+static volatile char *tried;
+static unsigned own_item; /* in a call */
 
-static void unprepared_set(unsigned item, int is_so)
+static void tried_set(unsigned item, int is_so)
 {
-	if (!unprepared)
-		unprepared = mmap(NULL, KEEP_ITEMS, PROT_READ | PROT_WRITE,
-				  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (unprepared != MAP_FAILED)
-		unprepared[item] = (char)is_so;
+	if (!tried)
+		tried = mmap(NULL, KEEP_ITEMS, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
+			     -1, 0);
+	if (tried != MAP_FAILED)
+		tried[item] = (char)is_so;
 }
 
 int call_is_unprepared(unsigned item)
 {
-	return unprepared && unprepared != MAP_FAILED && unprepared[item];
+	return !tried || tried == MAP_FAILED || !tried[item];
 }
-
-static int has_tried;
 
 void call_try_begins(void)
 {
-	has_tried = 1;
+	tried_set(own_item, 1);
 }
 
-/* The keeper itself has refused the start. For a unit that is always before systemd is asked. */
-static int is_refused_unasked(const struct resource *resource, int rc)
+/* The fault is the keeper's own, or it has refused a unit before systemd was asked. */
+static int was_no_try(const struct resource *resource, int rc)
 {
-	if (resource->kind == RESOURCE_AGENT || resource->kind == RESOURCE_FILE_SYSTEM)
-		return !has_tried;
-	return resource->kind == RESOURCE_UNIT && rc == RC_UNSUPPORTED;
+	return rc == RC_INTERNAL || launch_was_unable() ||
+	       (resource->kind == RESOURCE_UNIT && rc == RC_UNSUPPORTED);
 }
 
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
@@ -433,10 +432,12 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	daemons_wait_allow(core, item);
 	if ((it->call == CALL_START || it->call == CALL_PROMOTE) && !keeper->order.is_by_hand)
 		launch_under_lease();
-	unprepared_set(item, 0);
+	/* These two look and wait first, and their drivers tell when they try. */
+	if (resource->kind != RESOURCE_AGENT && resource->kind != RESOURCE_FILE_SYSTEM)
+		call_try_begins();
 	rc = driver_call(keeper, resource, it, err);
-	unprepared_set(item, rc && (rc == RC_INTERNAL || launch_was_unable() ||
-				    is_refused_unasked(resource, rc)));
+	if (rc && was_no_try(resource, rc))
+		tried_set(item, 0);
 	if (rc == 0 && it->call == CALL_STOP)
 		rc = optional(driver_of(resource)->stop_finish, keeper, resource, err);
 	if (it->call == CALL_STOP && (remains = remains_look(keeper, core, item, rc)))
@@ -480,10 +481,11 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 	struct err err = { 0 };
 	char is_known;
 
-	unprepared_set(item, 1);
+	tried_set(item, 0);
 	result.pid = child_fork(gate);
 	if (result.pid)
 		return result.pid;
+	own_item = item;
 	result.pid = getpid();
 	result.start = known_of(result.pid).start;
 	/* The next keeper may not know of this call, and still need the result of the one before. */

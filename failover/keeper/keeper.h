@@ -173,7 +173,7 @@ const struct resource_driver *driver_of(const struct resource *resource);
 pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, unsigned item,
 		int gate);
 
-/* Has the last call of this keeper on that item not got as far as its resource? */
+/* Has the last call on that item not got as far as its resource? So it counts if an earlier keeper has forked it. */
 int call_is_unprepared(unsigned item);
 
 /* A driver says that it runs an agent's start, fsck or mount now. What has failed before that never fails fast. */

@@ -277,6 +277,20 @@ binds_end() {
 	inside jq -e .is_spared==0 "/run/holdfast/packages/$P/report"
 }
 
+@test "nor does one that times out before that, or whose keeper is killed" {
+	local missing=('fs_name /dev/missing' "fs_directory /run/$P" 'fs_type ext4' 'fs_mount_retry_count 4')
+	start 'run_script_timeout 1' "${missing[@]}"
+	await 'halted*timeout*ended*'
+	inside jq -e .is_spared==1 "/run/holdfast/packages/$P/report"
+	P=orphan
+	start "${missing[@]}"
+	eventually logged 'is waited for'
+	keeper_kill
+	ask adopt running
+	await 'halted start*ended*'
+	inside jq -e .is_spared==1 "/run/holdfast/packages/$P/report"
+}
+
 @test "S1: a mount table that cannot be read may have a copy" {
 	folders
 	bind_start
