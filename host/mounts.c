@@ -4,14 +4,11 @@
  */
 #include "host/mounts_parts.h"
 
-#include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/nsfs.h>
 #include <poll.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,29 +37,6 @@ enum {
 };
 
 /* ---- /proc ---- */
-
-void mounts_processes_each(void (*found)(pid_t pid, void *context), void *context)
-{
-	DIR *folder = opendir("/proc");
-	const struct dirent *entry;
-
-	while (folder && (entry = readdir(folder)))
-		if (isdigit((unsigned char)entry->d_name[0]))
-			found((pid_t)strtol(entry->d_name, NULL, 10), context);
-	if (folder)
-		closedir(folder);
-}
-
-static int space_of(pid_t pid, char text[TEXT_BYTES])
-{
-	char path[64];
-	ssize_t got;
-
-	snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)pid);
-	got = readlink(path, text, TEXT_BYTES - 1);
-	text[got > 0 ? got : 0] = '\0';
-	return got > 0 ? 0 : -1;
-}
 
 long mounts_number_read(int folder, const char *path, const char *name)
 {
@@ -155,14 +129,6 @@ static void mount_add(struct mounts *mounts, const struct space *space,
 					       .group = mounted_row_field(row, " shared:") });
 }
 
-FILE *mounts_table_open(pid_t pid)
-{
-	char path[64];
-
-	snprintf(path, sizeof path, "/proc/%d/mountinfo", (int)pid);
-	return fopen(path, "re");
-}
-
 /* Returns how many mounts its process sees, of any device. */
 static size_t space_read(struct mounts *mounts, const struct space *space)
 {
@@ -171,7 +137,8 @@ static size_t space_read(struct mounts *mounts, const struct space *space)
 	size_t count = 0;
 
 	/* Other errors say that the process has ended, or is not ours to see. */
-	mounts->unread += !file && (errno == EMFILE || errno == ENFILE || errno == ENOMEM);
+	mounts->unread += !file && (errno == EMFILE || errno == ENFILE || errno == ENOMEM ||
+				    errno == EAGAIN);
 	/* A mount that was moved can be listed before its parent. */
 	for (int i = 0; file && i < READS_MAX; i++) {
 		const size_t known = mounts->count;
@@ -187,29 +154,16 @@ static size_t space_read(struct mounts *mounts, const struct space *space)
 	return count;
 }
 
-static void space_look(pid_t pid, void *context)
+static void space_look(const struct space *space, void *context)
 {
 	struct mounts *mounts = context;
-	struct space space = { .pid = pid };
 
-	if (space_of(pid, space.name))
-		return;
 	for (size_t i = 0; i < mounts->spaces_count; i++)
-		if (strcmp(mounts->spaces[i].name, space.name) == 0)
+		if (strcmp(mounts->spaces[i].name, space->name) == 0)
 			return;
-	/* A kernel thread, or a process in a chroot, may see no mount: then the next process is asked. */
-	if (space_read(mounts, &space) > 0 && mounts->spaces_count < SPACES_MAX)
-		mounts->spaces[mounts->spaces_count++] = space;
-}
-
-/* A process in a chroot sees only a part of its namespace. */
-static void whole_space_look(pid_t pid, void *context)
-{
-	char path[64], root[2];
-
-	snprintf(path, sizeof path, "/proc/%d/root", (int)pid);
-	if (readlink(path, root, sizeof root) == 1)
-		space_look(pid, context);
+	/* A kernel thread, or a process whose root is detached, may see no mount: then the next process is asked. */
+	if (space_read(mounts, space) > 0 && mounts->spaces_count < SPACES_MAX)
+		mounts->spaces[mounts->spaces_count++] = *space;
 }
 
 static void mounts_free(struct mounts *mounts)
@@ -386,19 +340,6 @@ static int propagation_stop(const struct mount *from, int self)
 	return rc;
 }
 
-/* In a child. Returns /proc/self, which that namespace may lack. */
-static int space_enter(const struct mount *mount)
-{
-	char path[64];
-	int fd, self = open("/proc/self", O_PATH | O_CLOEXEC);
-
-	snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)mount->space.pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (self < 0 || fd < 0 || setns(fd, CLONE_NEWNS))
-		_exit(ESRCH);
-	return self;
-}
-
 /* Never lazily: nobody could find the users of a detached mount. */
 static int unmount_here(const struct mounts *mounts, const struct mount *mount, int self)
 {
@@ -445,7 +386,7 @@ static int unmount(const struct mounts *mounts, const struct mount *mount)
 	const pid_t child = fork();
 
 	if (child == 0)
-		_exit(unmount_here(mounts, mount, space_enter(mount)));
+		_exit(unmount_here(mounts, mount, mounts_space_enter(mount->space.pid)));
 	return unmount_await(child);
 }
 
@@ -455,7 +396,7 @@ static int unmount(const struct mounts *mounts, const struct mount *mount)
 static int barrier_hold(const struct mounts *mounts, const struct mount *mount, int connection,
 			int caller)
 {
-	const int self = space_enter(mount);
+	const int self = mounts_space_enter(mount->space.pid);
 	char path[32];
 	int fd, barrier;
 
@@ -549,13 +490,12 @@ void mounts_spare(int (*is_spared)(pid_t pid))
 }
 
 /* A locked mount goes only when the processes of its namespace end. */
-static void space_end(pid_t pid, void *context)
+static void space_end(const struct space *space, void *context)
 {
 	const struct mount *mount = context;
-	char space[TEXT_BYTES];
+	const pid_t pid = space->pid;
 
-	if (pid != 1 && pid != getpid() && space_of(pid, space) == 0 &&
-	    strcmp(space, mount->space.name) == 0) {
+	if (pid != 1 && pid != getpid() && strcmp(space->name, mount->space.name) == 0) {
 		daemon_log(DAEMON_WARN, "process %d has %s locked in its namespace: killed",
 			   (int)pid, mount->point);
 		kill(pid, SIGKILL);
@@ -604,7 +544,7 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 		if (mount->error == 0)
 			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
 		else if (needs_space_end(mounts, mount, round))
-			mounts_processes_each(space_end, mount);
+			mounts_spaces_each(space_end, mount);
 		has_stayed |= mount->error != 0;
 	}
 	return has_stayed;
@@ -613,8 +553,7 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 static void mounts_find(struct mounts *mounts, const char *number, const struct mounts_only *only)
 {
 	*mounts = (struct mounts){ .number = number, .only = only };
-	mounts_processes_each(whole_space_look, mounts);
-	mounts_processes_each(space_look, mounts);
+	mounts_spaces_each(space_look, mounts);
 	peers_judge(mounts);
 }
 

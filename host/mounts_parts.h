@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * mounts_parts.h - what mounts.c, mounts_tied.c and mounts_users.c share.
+ * mounts_parts.h - what mounts.c and the files mounts_*.c share.
  */
 #ifndef HOLDFAST_MOUNTS_PARTS_H
 #define HOLDFAST_MOUNTS_PARTS_H
@@ -15,7 +15,7 @@ enum { MOUNTS_MAX = 1024, SPACES_MAX = 1024, TEXT_BYTES = 64 };
 enum { BARRIER_SEARCH_MS = 4000 };
 
 struct space {
-	pid_t pid;	       /* of one in this namespace */
+	pid_t pid;	       /* of a thread in this namespace */
 	char name[TEXT_BYTES]; /* "mnt:[4026531841]" */
 };
 
@@ -44,12 +44,20 @@ struct mounts {
 	size_t spaces_count;
 };
 
-/* ---- mounts.c ---- */
+/* ---- mounts_spaces.c ---- */
 
 void mounts_processes_each(void (*found)(pid_t pid, void *context), void *context);
 
-/* The mount table as this process sees it. NULL, with errno. */
+/* For each process, the namespaces of its threads. So one namespace comes many times. */
+void mounts_spaces_each(void (*found)(const struct space *space, void *context), void *context);
+
+/* For a child, which ends with ESRCH if it cannot. Returns /proc/self, which that namespace may lack. */
+int mounts_space_enter(pid_t pid);
+
+/* The mount table of its whole namespace, also if it is in a chroot. NULL, with errno; EAGAIN: a child was late, or could not be made. */
 FILE *mounts_table_open(pid_t pid);
+
+/* ---- mounts.c ---- */
 
 /* Add a copy of it and of its point, unless it is known or there is no room. */
 void mounts_append(struct mounts *mounts, const struct mount *mount);

@@ -127,7 +127,13 @@ overlay_start() {
 	is_gone 'sleep 107[12]'
 }
 
-# A sandbox of systemd keeps its old root where no mount table shows it, as a chroot does.
+# sandbox NAME: like one of systemd, it covers its old root. No mount table shows that any more.
+sandbox() {
+	inside setsid -f unshare --mount --propagation slave perl -e "system 'mount -t tmpfs root $R/jail'; chdir '$R/jail';
+		system 'mount -nc --move . /'; chroot '.'; \$0 = '$1'; sleep 900" &>/dev/null
+	eventually pid_of "$1"
+}
+
 # binds_end OPTIONS SCRIPT: by fs_name and by the agent, from a disk. The script mounts below it.
 binds_end() {
 	local device held bind force
@@ -136,8 +142,7 @@ binds_end() {
 	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
 	exec {held}<"$device"
 	losetup --detach "/proc/self/fd/$held"
-	inside setsid -f unshare --mount --propagation slave perl -e "chroot '$R/jail'; chdir '/'; \$0 = '$P'; sleep 900" &>/dev/null
-	eventually pid_of "$P"
+	sandbox "$P"
 	# With safe its first stop fails, after the unmount below.
 	script Filesystem '[ $1 != stop ] || [ $OCF_RESKEY_force_unmount = true ] || ! mkdir once ||' "{ umount $R/srv/other/sub; exit 1; }" \
 		'exec /usr/lib/ocf/resource.d/heartbeat/Filesystem "$@"'
@@ -247,6 +252,19 @@ binds_end() {
 	wait $!
 }
 
+@test "S1: a bind mount that cannot be attached has not started" {
+	local call
+	folders
+	for call in open_tree move_mount; do
+		P=$call
+		text "fs_name $R/source" "fs_directory $R/srv/db" 'fs_mount_opt "-o bind"' >"$T/text"
+		inside strace -fo /dev/null -e "inject=$call:error=ENOMEM" "$HOLDFAST_BUILD/tests/keeper_ask" start "$P" running <"$T/text" &
+		eventually logged 'cannot attach the bind mount'
+		await 'halted start*ended*'
+		wait $!
+	done
+}
+
 @test "S11: no rbind copies the mount of another package, unless it depends on that" {
 	local view
 	folders
@@ -264,6 +282,20 @@ binds_end() {
 	P=view await 'running*'
 	P=view halt
 	there 'mountpoint srv/db/data'
+}
+
+@test "nor the disk of another package" {
+	local device held
+	folders
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "/proc/self/fd/$held"
+	start "fs_name $device" "fs_directory $R/srv/db"
+	await 'running*'
+	P=over start "fs_name $R/srv" "fs_directory $R/jail" 'fs_mount_opt "-o rbind"'
+	P=over await '@(running|halted*ended)*'
+	[[ $(P=over ask read) == 'halted start here'*'miss its copy'* ]]
 }
 
 @test "a mount fails fast only once its tool has run" {
@@ -291,6 +323,37 @@ binds_end() {
 	inside jq -e .is_spared==1 "/run/holdfast/packages/$P/report"
 }
 
+@test "S11: a copy is found in a namespace whose processes are all in a chroot" {
+	local how
+	folders
+	for how in private slave; do
+		bind_start
+		inside setsid -f unshare --mount --propagation "$how" perl -e "chroot '$R/srv/db'; chdir '/'; \$0 = '$P'; sleep 900" &>/dev/null
+		eventually pid_of "$P"
+		halt
+		is_gone "$P"
+	done
+}
+
+@test "S11: and in one that a single thread has" {
+	folders
+	bind_start
+	inside setsid -f python3 -Sc "
+import ctypes, os, threading, time
+def leave():
+    libc = ctypes.CDLL(None)
+    libc.unshare(0x20000)
+    libc.mount(None, b'/', None, 0x44000, None)
+    os.symlink('/proc/%d/root' % threading.get_native_id(), '$T/root')
+    time.sleep(900)
+threading.Thread(target=leave).start()" "$P" &>/dev/null
+	eventually test -L "$T/root"
+	there "touch source/here; test -e $T/root/$R/srv/db/here"
+	halt
+	there "test -d $T/root/$R/srv/db; test ! -e $T/root/$R/srv/db/here"
+	inside pkill -f "^python3.* $P\$"
+}
+
 @test "S1: a mount table that cannot be read may have a copy" {
 	folders
 	bind_start
@@ -310,8 +373,7 @@ binds_end() {
 	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
 	exec {held}<"$device"
 	losetup --detach "/proc/self/fd/$held"
-	inside setsid -f unshare --mount --propagation slave perl -e "chroot '$R/jail'; chdir '/'; \$0 = 'cell'; sleep 900" &>/dev/null
-	eventually pid_of cell
+	sandbox cell
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $R/srv/other"
 	await 'running*'
 	there 'mount --mkdir -t tmpfs sub srv/db/cache; mount --mkdir --rbind srv/db srv/other/db'
