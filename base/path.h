@@ -47,6 +47,14 @@ static inline int paths_equal(const char *a, const char *b)
 	return rest && !rest[path_gap(rest)];
 }
 
+/* Can it be compared? It must be absolute, and have no "..". */
+static inline int path_is_comparable(const char *path)
+{
+	const char *last = strrchr(path, '/');
+
+	return path[0] == '/' && !strstr(path, "/../") && strcmp(last, "/..") != 0;
+}
+
 /* Are they the same, or is one below the other? */
 static inline int paths_overlap(const char *a, const char *b)
 {

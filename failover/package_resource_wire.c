@@ -157,11 +157,25 @@ const char *package_mount_options(const struct resource *r)
 					       : package_agent_setting(r, "Filesystem", "options");
 }
 
+static const char *mount_source(const struct resource *r)
+{
+	return r->kind == RESOURCE_FILE_SYSTEM ? r->name
+					       : package_agent_setting(r, "Filesystem", "device");
+}
+
+int package_mount_is_comparable(const struct resource *r)
+{
+	const char *point = package_mount_point(r);
+	const char *source = options_bind(package_mount_options(r)) ? mount_source(r) : NULL;
+
+	return (!point || path_is_comparable(point)) && (!source || path_is_comparable(source));
+}
+
 int package_mount_is_in_memory(const struct resource *r)
 {
 	const int is_own = r->kind == RESOURCE_FILE_SYSTEM;
 	const char *type = is_own ? r->fs.type : package_agent_setting(r, "Filesystem", "fstype");
-	const char *source = is_own ? r->name : package_agent_setting(r, "Filesystem", "device");
+	const char *source = mount_source(r);
 
 	return type && source && options_have("tmpfs ramfs hugetlbfs", type) &&
 	       !strpbrk(source, "/=");

@@ -58,7 +58,8 @@ static int bind_check(const struct package *package, const struct resource *bind
 {
 	if (!bind_shows(bind, other))
 		return 0;
-	if (owner->type == PACKAGE_FAILOVER && !resource_use(other).device &&
+	if (owner->type == PACKAGE_FAILOVER &&
+	    (!resource_use(other).device || options_bind(package_mount_options(other))) &&
 	    !package_mount_is_in_memory(other))
 		return err_set(err, RC_CONFIG, "put both mounts into one package",
 			       "package %s: its bind mount shows %s of package %s, which has no "
@@ -66,7 +67,10 @@ static int bind_check(const struct package *package, const struct resource *bind
 			       package->name, package_mount_point(other), owner->name);
 	if (package_runs_with(package, owner->name))
 		return 0;
-	return err_set(err, RC_CONFIG, "let it depend on that package, with same_node",
+	return err_set(err, RC_CONFIG,
+		       package_runs_with(owner, package->name)
+			       ? "bind another folder, or put both mounts into one package"
+			       : "let it depend on that package, with same_node",
 		       "package %s: its bind mount shows %s of package %s", package->name,
 		       package_mount_point(other), owner->name);
 }
