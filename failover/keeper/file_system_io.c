@@ -355,7 +355,7 @@ static int point_find(const char *handle, char point[PATH_MAX])
 }
 
 /* The stop of a package ends all mounts of its file systems, so also one that is bound to a folder there.
- * S11: but it misses the copies of a mount without a device, and of FUSE. packages_check() refuses both, unless a link leads there. */
+ * S11: but it misses the copies of a mount without a device, and of FUSE. packages_check() has the rules; here a link is followed. */
 static int bound_check(const struct keeper *keeper, const char *source, const char *options,
 		       struct err *err)
 {

@@ -243,7 +243,7 @@ static enum remains remains_end(const struct taken *taken, int signal, enum moun
 			mounts_end("", &overlays, signal, search);
 			mounts_detached_end(taken->number, taken->point, signal, search);
 			/* An admin's fsck claims the device. A daemon of FUSE still writes its cache. */
-			if (taken->fuse == NO_FUSE && claimers)
+			if (taken->fuse == NO_FUSE && claimers && taken_may_be_used(taken))
 				mounts_claimers_end(taken->number, taken->source, signal,
 						    claimers == CLAIMERS_ALL);
 		}
