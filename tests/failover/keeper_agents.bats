@@ -700,6 +700,18 @@ site() {
 	[ "$(inside cat /run/busy.pid)" = "$(pid_of 'sleep 1044')" ]
 }
 
+@test "so does its last try, after the others have failed" {
+	start 'service_name s' "service_cmd /bin/sh -c 'echo \$\$ >/run/twice.pid; exec sleep 1046'"
+	eventually pid_of 'sleep 1046'
+	script nginx '! mkdir once || exec sleep 1045' 'pid=$(</run/twice.pid)' \
+		'case $1 in stop) kill "$pid"; exit 1 ;; *) [ "$(grep -c "nginx stop" trace)" -lt 3 ] || exit 7 ;; esac'
+	P=twice start 'agent_name x' "agent_type ocf:$T/nginx" 'agent_disks_only yes'
+	eventually pid_of 'sleep 1045'
+	P=twice halt 'none halt'
+	[ "$(grep -c 'nginx stop' "$T/trace")" = 3 ]
+	pid_of 'sleep 1046'
+}
+
 @test "S11: a server that has started gets its stop, though a process of another package has restarted it" {
 	script nginx 'pid=$(</run/mine.pid)' \
 		'case $1 in start) sleep 1042 & echo $! >/run/mine.pid ;; stop) kill "$pid"; rm /run/mine.pid ;; *) kill -0 "$pid" || exit 7 ;; esac'

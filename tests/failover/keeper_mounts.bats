@@ -310,6 +310,7 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	script fsck 'exit 4'
 	PATH=$T:$PATH start "fs_name $one" "fs_directory /run/$P" 'fs_type ext4'
 	await 'halted start here none ended*fsck has ended with status 4*'
+	inside jq -e .is_spared==0 "/run/holdfast/packages/$P/report"
 	exec {first}<&- {second}<&-
 }
 
