@@ -99,6 +99,11 @@ int options_bind(const char *list)
 	       last_of(list, (const char *const[]){ "bind", "--bind", "-B", NULL });
 }
 
+int options_move(const char *list)
+{
+	return last_of(list, (const char *const[]){ "move", "--move", "-M", NULL }) != 0;
+}
+
 int options_follow_source(const char *list)
 {
 	static const char *const words[] = { "slave",	      "rslave",		"--make-slave",

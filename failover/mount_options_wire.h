@@ -16,6 +16,7 @@ int options_have(const char *list, const char *word);
 int options_are_read_only(const char *list);
 
 int options_bind(const char *list);
+int options_move(const char *list);
 
 /* Do they ask that later mounts inside the source reach a bind mount? "slave" and "shared" do. */
 int options_follow_source(const char *list);

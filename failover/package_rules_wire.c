@@ -197,6 +197,25 @@ static int own_folders_check(const struct package *package, struct err *err)
 	return 0;
 }
 
+/* What would lead past the rules across packages. It is no fault of the text, so the log may hold such a one, and an apply mends it. */
+static int mounts_check(const struct package *package, struct err *err)
+{
+	for (unsigned i = 0; i < package->resources_count; i++) {
+		const struct resource *it = &package->resources[i];
+
+		if (options_move(package_mount_options(it)))
+			return err_set(err, RC_CONFIG, "use bind",
+				       "package %s: no stop could undo the option move",
+				       package->name);
+		if (!package_mount_is_comparable(it))
+			return err_set(err, RC_CONFIG, "begin it with /, and write it without ..",
+				       "package %s: the mount point of %s, or the source of its "
+				       "bind mount, is no plain path",
+				       package->name, it->name);
+	}
+	return 0;
+}
+
 static int cluster_check(const struct package *package, const struct cluster_conf *conf,
 			 struct err *err)
 {
@@ -331,7 +350,7 @@ int packages_check(const struct package *const *packages, size_t count,
 	for (size_t i = 0; i < all.count; i++) {
 		if (cluster_check(all.packages[i], conf, err) || dependencies_check(&all, i, err) ||
 		    local_files_check(all.packages[i], all.packages[i], err) ||
-		    own_folders_check(all.packages[i], err))
+		    own_folders_check(all.packages[i], err) || mounts_check(all.packages[i], err))
 			return RC_CONFIG;
 		for (size_t k = 0; k < i; k++)
 			if (packages_pair_check(all.packages[i], all.packages[k], err))

@@ -591,13 +591,6 @@ static int resources_finish(struct parse *p)
 			return fail_at(p, r->line,
 				       "write it as \"-o ONE,TWO\", and a type as fs_type",
 				       "its fs_mount_opt has more than -o and simple flags");
-		if (options_have(package_mount_options(r), "move"))
-			return fail_at(p, r->line, "use bind",
-				       "no stop could undo the option move");
-		if (!package_mount_is_comparable(r))
-			return fail_at(p, r->line, "begin it with /, and write it without ..",
-				       "its mount point, or the source of its bind mount, is no "
-				       "plain path");
 		/* Also with `copies 1`: only a failover package has a lock, and is probed. */
 		if (package->type != PACKAGE_FAILOVER && r->kind == RESOURCE_FILE_SYSTEM &&
 		    fs_is_exclusive(r))
