@@ -382,6 +382,11 @@ int apply_work_out(struct change *change)
 		free(brought[p]);
 		brought[p] = NULL;
 	}
+	/* S5: a text may have its name, or one of its resources. */
+	if (log_has_unreadable())
+		return err_set(&change->err, RC_STATE,
+			       "run the version of Holdfast that has applied it",
+			       "%s cannot read a package in the log", node_name(packaged.self));
 	json_array_foreach (json_object_get(change->request, "texts"), i, given) {
 		if (text_take(change, given, i))
 			return change->err.rc;

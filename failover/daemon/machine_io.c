@@ -39,8 +39,7 @@ static mono_t reboot_at;
 
 /* ---- facts ---- */
 
-/* Such a package has no name here. */
-static int log_has_unreadable(void)
+int log_has_unreadable(void)
 {
 	for (unsigned p = 0; p < PACKAGES_MAX; p++)
 		if (packaged.texts[p] && !packaged.world.packages[p])

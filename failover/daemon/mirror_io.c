@@ -225,7 +225,8 @@ static void slot_take(unsigned p)
 	}
 	free(package);
 	packaged_tell(DAEMON_FAULT, json_object(),
-		      "%s cannot read a package, and leaves it alone (%s); upgrade this node",
+		      "%s cannot read a package, and leaves it alone (%s); run the version that "
+		      "has applied it",
 		      node_name(packaged.self), err.text);
 }
 

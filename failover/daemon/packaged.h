@@ -159,6 +159,9 @@ int machine_rests_on_lease(const struct local *local);
 /* Is it a base that restarts an agent or a unit, or waits to? */
 int machine_is_cycling(const struct local *local);
 
+/* Has the log a package that this version cannot read? That has no name here. */
+int log_has_unreadable(void);
+
 /* Was the copy on this node started with other resources than this file has? Also yes if that cannot be read (S1). */
 int machine_is_outdated(const struct package *package);
 

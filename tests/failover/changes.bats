@@ -23,6 +23,21 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	on b holdfast package add --replace wired.conf
 }
 
+@test "S5: a version that cannot read a package applies none" {
+	package later 'failback_policy automatic'
+	runs_on a later
+	sed s/failback_policy/failback_polish/ "$HOLDFAST_BIN/packaged" | install /dev/stdin other
+	on b mount --bind "$PWD/other" "$HOLDFAST_BIN/packaged"
+	nodes restart b packaged
+	eventually has_said 'b cannot read a package'
+	sed -i /failback_policy/d later.conf
+	run on b holdfast package add --replace later.conf
+	on b umount --lazy "$HOLDFAST_BIN/packaged"
+	nodes restart b packaged
+	[[ $status != 0 && $output == *'b cannot read a package in the log'* ]]
+	runs_on a later
+}
+
 @test "S5: a package that runs without a lock gets no guarded disk" {
 	package db
 	runs_on a db
