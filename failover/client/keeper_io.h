@@ -51,7 +51,7 @@ struct keeper_report {
 	enum failure halt_failure; /* also if a rougher means has worked */
 	int fails_fast;		   /* the resource that failed has this setting */
 	int is_spared;		   /* that failure came in maintenance, or before a keeper ran */
-	int is_halt_spared;	   /* that of the halt came in maintenance */
+	int is_halt_spared;	   /* that of the halt came in maintenance, or after a spared one */
 	int has_inner_lock;	   /* a `lock run` has begun in it */
 	int has_leftovers;	   /* perhaps, even when HALTED: a script has not cleared up */
 	int is_left; /* it has halted by a revocation, and a resource or a user of its disks is left */

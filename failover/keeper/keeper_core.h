@@ -116,7 +116,7 @@ struct keep_run {
 		cycles; /* a cycle is the restart of an agent or a unit, with all that follows it */
 	int is_cycling;
 	int is_spared;	    /* its failure came in maintenance, or is none of a resource */
-	int is_halt_spared; /* the failure of its halt came in maintenance */
+	int is_halt_spared; /* the failure of its halt came in maintenance, or after a spared one */
 };
 
 /* As in struct keeper_order. */

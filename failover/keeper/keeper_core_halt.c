@@ -19,7 +19,7 @@ static void halt_failed(struct keeper_core *core, int is_late, const char *why)
 	if (core->run.halt_failure)
 		return;
 	core->run.halt_failure = is_late ? FAILURE_HALT_TIMEOUT : FAILURE_HALT;
-	core->run.is_halt_spared = core->order.is_maintained;
+	core->run.is_halt_spared = core->order.is_maintained || core->run.is_spared;
 	keep_word(core->run.halt_why, "%s", why);
 }
 

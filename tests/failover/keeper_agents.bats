@@ -736,6 +736,13 @@ site() {
 	P=entry halt
 }
 
+@test "an agent that was never asked to start does not fail fast by its stop either" {
+	script hung '[ "$(grep -c stop trace)" -lt 2 ] || case $1 in stop) exit 0 ;; *) exit 7 ;; esac' 'exec sleep 1049'
+	start 'run_script_timeout 1' 'halt_script_timeout 1' 'agent_name x' "agent_type ocf:$T/hung" agent_{monitor,halt}_timeout\ 2
+	await 'halted*ended*'
+	inside jq -e '.is_spared == 1 and .is_halt_spared == 1' "/run/holdfast/packages/$P/report"
+}
+
 @test "an agent that was asked to start, and cannot work, is not spared from fail fast" {
 	script unfit 'exit 5'
 	start 'agent_name x' "agent_type ocf:$T/unfit"
