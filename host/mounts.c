@@ -34,6 +34,7 @@ enum {
 	UNMOUNT_MS = 2000,
 	ROUND_MS = 2 * UNMOUNT_MS, /* a user can make many mounts that hang */
 	BARRIER_MAX_MS = 2 * BARRIER_SEARCH_MS,
+	ERROR_VOLUME = EADDRINUSE, /* no umount(2) returns it */
 };
 
 /* ---- /proc ---- */
@@ -164,6 +165,13 @@ static void space_look(const struct space *space, void *context)
 	/* A kernel thread, or a process whose root is detached, may see no mount: then the next process is asked. */
 	if (space_read(mounts, space) > 0 && mounts->spaces_count < SPACES_MAX)
 		mounts->spaces[mounts->spaces_count++] = *space;
+}
+
+/* These come first. A child that enters a namespace sees only what covers its root, and they may see more. */
+static void whole_space_look(const struct space *space, void *context)
+{
+	if (!mounts_is_in_chroot(space->pid))
+		space_look(space, context);
 }
 
 static void mounts_free(struct mounts *mounts)
@@ -361,6 +369,43 @@ static int unmount_here(const struct mounts *mounts, const struct mount *mount, 
 	return umount2(strrchr(mount->point, '/') + 1, UMOUNT_NOFOLLOW) ? errno : 0;
 }
 
+/* Would a write succeed in the folder that a mount covers? That has this name in the current folder. */
+static int is_writable_below(const char *name)
+{
+	/* A clone has none of the mounts below. */
+	const int bare = open_tree(AT_FDCWD, ".", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	const int is_so = bare >= 0 && faccessat(bare, name, W_OK, AT_SYMLINK_NOFOLLOW) == 0;
+
+	if (bare >= 0)
+		close(bare);
+	return is_so;
+}
+
+static int inode_find(const char *path, struct statx *found)
+{
+	return statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_INO | STATX_MNT_ID, found);
+}
+
+/* Is it a volume of a container? Such a namespace has another root than the machine. The volume stands on that root, or on
+ * a folder that takes writes. A slave elsewhere only follows a mount of the machine, as with "-v /:/host:rslave". */
+static int is_volume(const struct mounts *mounts, const struct mount *mount,
+		     const struct statx *machine, int self)
+{
+	const int fd = mount_open(mount, self);
+	struct statx root, above;
+
+	if (fd < 0)
+		return 0;
+	close(fd);
+	if (inode_find("/", &root) || !(root.stx_mask & STATX_MNT_ID) || inode_find(".", &above) ||
+	    (root.stx_ino == machine->stx_ino && root.stx_dev_major == machine->stx_dev_major &&
+	     root.stx_dev_minor == machine->stx_dev_minor) ||
+	    mount_find(mounts, (long)above.stx_mnt_id))
+		return 0;
+	return above.stx_mnt_id == root.stx_mnt_id ||
+	       (!mount->is_slave && is_writable_below(strrchr(mount->point, '/') + 1));
+}
+
 static pid_t late[MOUNTS_MAX];
 static size_t late_count;
 
@@ -381,13 +426,21 @@ static int unmount_await(pid_t child)
 	return error;
 }
 
-static int unmount(const struct mounts *mounts, const struct mount *mount)
+/* S11: without its volume a container would write into its own layer, and believe that it has stored that. So it ends instead. */
+static int unmount(const struct mounts *mounts, const struct mount *mount, int keeps_volume)
 {
 	const pid_t child = fork();
+	struct statx machine;
+	int self;
 
-	if (child == 0)
-		_exit(unmount_here(mounts, mount, mounts_space_enter(mount->space.pid)));
-	return unmount_await(child);
+	if (child)
+		return unmount_await(child);
+	keeps_volume = keeps_volume && mount->space.pid != 1 && !mount->parent &&
+		       !mount->tied_below && inode_find("/", &machine) == 0;
+	self = mounts_space_enter(mount->space.pid);
+	_exit(keeps_volume && is_volume(mounts, mount, &machine, self)
+		      ? ERROR_VOLUME
+		      : unmount_here(mounts, mount, self));
 }
 
 /* ---- the barrier ---- */
@@ -489,19 +542,6 @@ void mounts_spare(int (*is_spared)(pid_t pid))
 	spares = is_spared;
 }
 
-/* A locked mount goes only when the processes of its namespace end. */
-static void space_end(const struct space *space, void *context)
-{
-	const struct mount *mount = context;
-	const pid_t pid = space->pid;
-
-	if (pid != 1 && pid != getpid() && strcmp(space->name, mount->space.name) == 0) {
-		daemon_log(DAEMON_WARN, "process %d has %s locked in its namespace: killed",
-			   (int)pid, mount->point);
-		kill(pid, SIGKILL);
-	}
-}
-
 /* ---- all of it ---- */
 
 /* Barriers that were in vain are followed by a pause of their length. So slow searches do not multiply the time of a stop. */
@@ -512,7 +552,8 @@ struct round {
 	enum mounts_search search;
 };
 
-/* A tied one goes with the other once both are idle, locked or not. So its sandbox has more time. */
+/* A locked mount goes only when the processes of its namespace end.
+ * A tied one goes with the other once both are idle, locked or not. So its sandbox has more time. */
 static int needs_space_end(const struct mounts *mounts, const struct mount *mount,
 			   const struct round *round)
 {
@@ -533,7 +574,13 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 		struct mount *mount = &mounts->all[i];
 		const mono_t begin = clock_now();
 
-		mount->error = mono_reached(begin, until) ? ETIMEDOUT : unmount(mounts, mount);
+		mount->error = mono_reached(begin, until) ? ETIMEDOUT : unmount(mounts, mount, 1);
+		if (mount->error == ERROR_VOLUME && round->signal)
+			mounts_space_signal(mount, "as a volume of its container", round->signal,
+					    0);
+		/* A killed process may hang in the kernel, but it writes no more. */
+		if (mount->error == ERROR_VOLUME && round->signal == SIGKILL)
+			mount->error = unmount(mounts, mount, 0);
 		if (mount->error == EBUSY && round->may_bar && !has_mount_below(mounts, mount)) {
 			mount->error = unmount_barred(mounts, mount, round->search,
 						      pause_end.ns != 0);
@@ -544,7 +591,8 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 		if (mount->error == 0)
 			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
 		else if (needs_space_end(mounts, mount, round))
-			mounts_spaces_each(space_end, mount);
+			mounts_space_signal(mount, "locked in its namespace", SIGKILL,
+					    round->search == MOUNTS_HIDDEN);
 		has_stayed |= mount->error != 0;
 	}
 	return has_stayed;
@@ -553,6 +601,7 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 static void mounts_find(struct mounts *mounts, const char *number, const struct mounts_only *only)
 {
 	*mounts = (struct mounts){ .number = number, .only = only };
+	mounts_spaces_each(whole_space_look, mounts);
 	mounts_spaces_each(space_look, mounts);
 	peers_judge(mounts);
 }

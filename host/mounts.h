@@ -39,7 +39,8 @@ struct mounts_only {
 };
 
 /* `number`: "8:16", as in sysfs; with `only` it may be "" for any.
- * `signal`: for processes that keep it from being unmounted, 0: none.
+ * `signal`: for processes that keep it from being unmounted, and for all in a container that has it as a volume; 0: none.
+ * Such a volume is unmounted only after SIGKILL.
  * A slow search of one user's processes goes on in a child, which ends with the caller's thread.
  * `only` may be NULL. Returns how many mounts it has found; they may be gone now.
  * S1: a mount table that cannot be read counts as one. */

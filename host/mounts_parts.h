@@ -51,6 +51,12 @@ void mounts_processes_each(void (*found)(pid_t pid, void *context), void *contex
 /* For each process, the namespaces of its threads. So one namespace comes many times. */
 void mounts_spaces_each(void (*found)(const struct space *space, void *context), void *context);
 
+/* Signal all processes in the namespace of that mount; `how` they have it is for the log. As a rule only the first thread
+ * counts: another may be that of a container engine, on a visit. */
+void mounts_space_signal(const struct mount *mount, const char *how, int signal, int by_any_thread);
+
+int mounts_is_in_chroot(pid_t pid);
+
 /* For a child, which ends with ESRCH if it cannot. Returns /proc/self, which that namespace may lack. */
 int mounts_space_enter(pid_t pid);
 

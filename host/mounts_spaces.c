@@ -10,11 +10,13 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "host/daemon.h"
 #include "host/mounts_parts.h"
 #include "host/process.h"
 
@@ -81,6 +83,30 @@ void mounts_spaces_each(void (*found)(const struct space *space, void *context),
 	mounts_processes_each(process_visit, &(struct visit){ found, context });
 }
 
+struct ending {
+	const struct mount *mount;
+	const char *how;
+	int signal, by_any_thread;
+};
+
+static void member_signal(const struct space *space, void *context)
+{
+	const struct ending *it = context;
+	const pid_t pid = space->pid;
+
+	if (pid == 1 || pid == getpid() || strcmp(space->name, it->mount->space.name) != 0 ||
+	    (!it->by_any_thread && tgkill(pid, pid, 0) != 0))
+		return;
+	daemon_log(DAEMON_WARN, "process %d has %s %s: %s", (int)pid, it->mount->point, it->how,
+		   it->signal == SIGKILL ? "killed" : "SIGTERM");
+	kill(pid, it->signal);
+}
+
+void mounts_space_signal(const struct mount *mount, const char *how, int signal, int by_any_thread)
+{
+	mounts_spaces_each(member_signal, &(struct ending){ mount, how, signal, by_any_thread });
+}
+
 int mounts_space_enter(pid_t pid)
 {
 	char path[64];
@@ -131,10 +157,15 @@ static FILE *whole_table_open(pid_t pid)
 	return file;
 }
 
-FILE *mounts_table_open(pid_t pid)
+int mounts_is_in_chroot(pid_t pid)
 {
 	char path[64], root[2];
 
 	snprintf(path, sizeof path, "/proc/%d/root", (int)pid);
-	return readlink(path, root, sizeof root) > 1 ? whole_table_open(pid) : seen_table_open(pid);
+	return readlink(path, root, sizeof root) > 1;
+}
+
+FILE *mounts_table_open(pid_t pid)
+{
+	return mounts_is_in_chroot(pid) ? whole_table_open(pid) : seen_table_open(pid);
 }

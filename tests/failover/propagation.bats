@@ -78,6 +78,43 @@ bind_start() {
 	pid_of 'sleep 1042'
 }
 
+# container NUMBER SCRIPT FOLDER: the script mounts below its root, the current folder. It opens a file only for a moment, and
+# ignores SIGTERM. For each row that it has written it adds one to $T/NUMBER.
+container() {
+	there "mkdir -p box$1/data box$1/old box$1/host"
+	inside setsid -f unshare --mount --propagation "${PROPAGATION:-private}" perl -e "
+		system 'mount --bind $R/box$1 $R/box$1'; chdir '$R/box$1'; system q($2);
+		open TOLD, '>>$T/$1'; system 'pivot_root . old'; chdir '/'; \$0 = 'box $1'; \$SIG{TERM} = 'IGNORE';
+		for (1 .. 600) { open(F, '>>$3/rows') and syswrite(F, qq(x\n)) and syswrite(TOLD, qq(x\n)); close F; select undef, undef, undef, 0.1 }
+	" &>/dev/null
+	eventually pid_of "box $1"
+}
+
+@test "S11: a container does not run on without its volume; one that only sees the machine's mounts stays" {
+	local device held
+	folders
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "/proc/self/fd/$held"
+	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
+	await 'running*'
+	there 'mkdir srv/db/files; mount --bind srv/db/files srv/other'
+	container 1 "mount --bind $R/srv/db/files data; umount $R/srv/other" /data
+	container 2 "mount -t tmpfs t data; mount --mkdir --bind $R/srv/db/files data/in; umount $R/srv/other" /data/in
+	container 3 "umount $R/srv/other; mount --rbind $R/srv host" /none
+	PROPAGATION=slave container 4 "mount --rbind $R/srv host" /none
+	user 1048 : unshare --mount
+	eventually test -s "$T/1" -a -s "$T/2"
+	halt
+	is_gone 'box 1'
+	is_gone 'box 2'
+	there 'test ! -e box1/data/rows'
+	pid_of 'sleep 1048'
+	run ! logged '/host/.* as a volume'
+	inside kill -KILL "$(pid_of 'box 3')" "$(pid_of 'box 4')"
+}
+
 @test "a source that is mounted on the same folder stays, with its user" {
 	local kind number=1050
 	for kind in shared slave private; do
@@ -333,6 +370,33 @@ binds_end() {
 		halt
 		is_gone "$P"
 	done
+}
+
+@test "S1: also if its table cannot be had for a while" {
+	local keeper
+	folders
+	bind_start
+	inside setsid -f unshare --mount perl -e "chroot '$R/srv/db'; chdir '/'; \$0 = '$P'; sleep 900" &>/dev/null
+	eventually pid_of "$P"
+	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	inside setsid -f strace -f -o "$T/opens" -e trace=socketpair -e inject=socketpair:error=EAGAIN -p "$keeper" &>/dev/null
+	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
+	ask tell halted
+	eventually opens_have_failed
+	inside pkill -x strace || true
+	await 'halted none none*'
+	is_gone "$P"
+}
+
+@test "S11: and where the first is in a chroot, and the root is covered" {
+	folders
+	bind_start
+	inside setsid -f unshare --mount perl -e "if (fork) { chroot '$R/jail'; chdir '/'; \$0 = 'jailed'; wait; exit }
+		chdir '$R/srv/db'; system 'mount -nt tmpfs cover /'; \$0 = '$P'; sleep 900" &>/dev/null
+	eventually pid_of jailed
+	eventually pid_of "$P"
+	halt
+	is_gone "$P"
 }
 
 @test "S11: and in one that a single thread has" {
