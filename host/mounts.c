@@ -34,7 +34,6 @@ enum {
 	UNMOUNT_MS = 2000,
 	ROUND_MS = 2 * UNMOUNT_MS, /* a user can make many mounts that hang */
 	BARRIER_MAX_MS = 2 * BARRIER_SEARCH_MS,
-	ERROR_VOLUME = EADDRINUSE, /* no umount(2) returns it */
 };
 
 /* ---- /proc ---- */
@@ -69,7 +68,7 @@ static int source_is(const char *rest, const char *number)
 	return mounted_btrfs_device(rest, device) && btrfs_is_same(device, number);
 }
 
-static const struct mount *mount_find(const struct mounts *mounts, long id)
+const struct mount *mounts_get(const struct mounts *mounts, long id)
 {
 	for (size_t i = 0; i < mounts->count; i++)
 		if (mounts->all[i].id == id)
@@ -92,7 +91,7 @@ static int is_meant(const struct mounts *mounts, char *const words[5], const cha
 
 void mounts_append(struct mounts *mounts, const struct mount *mount)
 {
-	if (mounts->count == MOUNTS_MAX || mount_find(mounts, mount->id))
+	if (mounts->count == MOUNTS_MAX || mounts_get(mounts, mount->id))
 		return;
 	mounts->all[mounts->count] = *mount;
 	if (!(mounts->all[mounts->count++].point = strdup(mount->point)))
@@ -117,7 +116,7 @@ static void mount_add(struct mounts *mounts, const struct space *space,
 	if (mounts->count == MOUNTS_MAX)
 		return;
 	if (!is_meant(mounts, row->words, row->rest)) {
-		parent = mount_find(mounts, strtol(row->words[1], NULL, 10));
+		parent = mounts_get(mounts, strtol(row->words[1], NULL, 10));
 		if (!parent || parent->space.pid != space->pid ||
 		    is_cover_to_keep(mounts, parent, row->words[4]))
 			return;
@@ -192,7 +191,7 @@ static int is_still_there(const struct mounts *mounts, const struct mount *mount
 	now.number = mounts->number;
 	now.only = mounts->only;
 	space_read(&now, &(struct space){ .pid = pid });
-	found = mount_find(&now, mount->id) != NULL;
+	found = mounts_get(&now, mount->id) != NULL;
 	mounts_free(&now);
 	return found;
 }
@@ -230,7 +229,7 @@ static int only_watches(const struct mounts *mounts, pid_t pid, const char *fdin
 
 int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo)
 {
-	const struct mount *mount = mount_find(mounts, mount_id_read(AT_FDCWD, fdinfo));
+	const struct mount *mount = mounts_get(mounts, mount_id_read(AT_FDCWD, fdinfo));
 
 	if (mounts->detached)
 		return is_on(mounts, fdinfo) &&
@@ -246,10 +245,8 @@ static int becomes_readable(int fd, int ms)
 	return poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, ms) == 1;
 }
 
-/* Open a mount, and change to the folder that has its mount point. Returns -1 if the path leads
- * elsewhere: a user may own a folder on it. `self` is /proc/self. The path is walked by hand, because
- * RestrictSUIDSGID= of lockd's unit forbids openat2(). */
-static int mount_open(const struct mount *mount, int self)
+/* The path is walked by hand, because RestrictSUIDSGID= of lockd's unit forbids openat2(). */
+int mounts_open(const struct mount *mount, int self)
 {
 	char name[NAME_MAX + 1];
 	int fd = open("/", O_PATH | O_CLOEXEC);
@@ -296,7 +293,7 @@ static int peers_note(const struct mounts *mounts, pid_t pid, mono_t until,
 		const long group = mounted_row_field(&row, " shared:");
 		const long id = strtol(row.words[0], NULL, 10);
 
-		if (!group || mount_find(mounts, id))
+		if (!group || mounts_get(mounts, id))
 			continue;
 		for (size_t i = 0; i < mounts->count; i++)
 			if (mounts->all[i].group == group && !is_noted[i])
@@ -339,7 +336,7 @@ static int propagation_stop(const struct mount *from, int self)
 	int fd = -1, rc;
 
 	for (; from && fd < 0; from = from->parent)
-		fd = mount_open(from, self);
+		fd = mounts_open(from, self);
 	if (fd < 0)
 		return -1;
 	snprintf(path, sizeof path, "fd/%d", fd);
@@ -356,7 +353,7 @@ static int unmount_here(const struct mounts *mounts, const struct mount *mount, 
 
 	if (parent && has_foreign_peers(mounts, parent) && propagation_stop(parent, self))
 		return ESTALE;
-	fd = mount_open(mount, self);
+	fd = mounts_open(mount, self);
 	if (fd < 0)
 		return ESTALE;
 	/* Unmounted while frozen it would keep its device, and nobody would have a path to thaw it by. */
@@ -367,43 +364,6 @@ static int unmount_here(const struct mounts *mounts, const struct mount *mount, 
 	/* The descriptor would keep it busy. */
 	close(fd);
 	return umount2(strrchr(mount->point, '/') + 1, UMOUNT_NOFOLLOW) ? errno : 0;
-}
-
-/* Would a write succeed in the folder that a mount covers? That has this name in the current folder. */
-static int is_writable_below(const char *name)
-{
-	/* A clone has none of the mounts below. */
-	const int bare = open_tree(AT_FDCWD, ".", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
-	const int is_so = bare >= 0 && faccessat(bare, name, W_OK, AT_SYMLINK_NOFOLLOW) == 0;
-
-	if (bare >= 0)
-		close(bare);
-	return is_so;
-}
-
-static int inode_find(const char *path, struct statx *found)
-{
-	return statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_INO | STATX_MNT_ID, found);
-}
-
-/* Is it a volume of a container? Such a namespace has another root than the machine. The volume stands on that root, or on
- * a folder that takes writes. A slave elsewhere only follows a mount of the machine, as with "-v /:/host:rslave". */
-static int is_volume(const struct mounts *mounts, const struct mount *mount,
-		     const struct statx *machine, int self)
-{
-	const int fd = mount_open(mount, self);
-	struct statx root, above;
-
-	if (fd < 0)
-		return 0;
-	close(fd);
-	if (inode_find("/", &root) || !(root.stx_mask & STATX_MNT_ID) || inode_find(".", &above) ||
-	    (root.stx_ino == machine->stx_ino && root.stx_dev_major == machine->stx_dev_major &&
-	     root.stx_dev_minor == machine->stx_dev_minor) ||
-	    mount_find(mounts, (long)above.stx_mnt_id))
-		return 0;
-	return above.stx_mnt_id == root.stx_mnt_id ||
-	       (!mount->is_slave && is_writable_below(strrchr(mount->point, '/') + 1));
 }
 
 static pid_t late[MOUNTS_MAX];
@@ -426,21 +386,13 @@ static int unmount_await(pid_t child)
 	return error;
 }
 
-/* S11: without its volume a container would write into its own layer, and believe that it has stored that. So it ends instead. */
-static int unmount(const struct mounts *mounts, const struct mount *mount, int keeps_volume)
+static int unmount(const struct mounts *mounts, const struct mount *mount)
 {
 	const pid_t child = fork();
-	struct statx machine;
-	int self;
 
-	if (child)
-		return unmount_await(child);
-	keeps_volume = keeps_volume && mount->space.pid != 1 && !mount->parent &&
-		       !mount->tied_below && inode_find("/", &machine) == 0;
-	self = mounts_space_enter(mount->space.pid);
-	_exit(keeps_volume && is_volume(mounts, mount, &machine, self)
-		      ? ERROR_VOLUME
-		      : unmount_here(mounts, mount, self));
+	if (child == 0)
+		_exit(unmount_here(mounts, mount, mounts_space_enter(mount->space.pid)));
+	return unmount_await(child);
 }
 
 /* ---- the barrier ---- */
@@ -456,7 +408,7 @@ static int barrier_hold(const struct mounts *mounts, const struct mount *mount, 
 	if (has_foreign_peers(mounts, mount) && propagation_stop(mount, self))
 		return EBUSY;
 	/* By descriptors alone: a user may own a folder on the path. */
-	fd = mount_open(mount, self);
+	fd = mounts_open(mount, self);
 	if (fd < 0)
 		return EBUSY;
 	barrier = fuse_silent_make(connection, fchdir(fd) == 0 || errno != ENOTDIR);
@@ -574,13 +526,9 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 		struct mount *mount = &mounts->all[i];
 		const mono_t begin = clock_now();
 
-		mount->error = mono_reached(begin, until) ? ETIMEDOUT : unmount(mounts, mount, 1);
-		if (mount->error == ERROR_VOLUME && round->signal)
-			mounts_space_signal(mount, "as a volume of its container", round->signal,
-					    0);
-		/* A killed process may hang in the kernel, but it writes no more. */
-		if (mount->error == ERROR_VOLUME && round->signal == SIGKILL)
-			mount->error = unmount(mounts, mount, 0);
+		mount->error = mount->is_kept || mono_reached(begin, until)
+				       ? ETIMEDOUT
+				       : unmount(mounts, mount);
 		if (mount->error == EBUSY && round->may_bar && !has_mount_below(mounts, mount)) {
 			mount->error = unmount_barred(mounts, mount, round->search,
 						      pause_end.ns != 0);
@@ -591,8 +539,7 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 		if (mount->error == 0)
 			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
 		else if (needs_space_end(mounts, mount, round))
-			mounts_space_signal(mount, "locked in its namespace", SIGKILL,
-					    round->search == MOUNTS_HIDDEN);
+			mounts_space_signal(mount, "locked in its namespace", SIGKILL, 1);
 		has_stayed |= mount->error != 0;
 	}
 	return has_stayed;
@@ -632,6 +579,7 @@ size_t mounts_end(const char *number, const struct mounts_only *only, int signal
 	size_t found;
 
 	mounts_find(&mounts, number, only);
+	mounts_containers_end(&mounts, signal);
 	if (unmount_each(&mounts, 0, &round) && signal) {
 		const size_t first_tied = mounts.count;
 

@@ -17,6 +17,7 @@ enum { BARRIER_SEARCH_MS = 4000 };
 struct space {
 	pid_t pid;	       /* of a thread in this namespace */
 	char name[TEXT_BYTES]; /* "mnt:[4026531841]" */
+	int is_first;	       /* of the threads of its process that still live */
 };
 
 struct mount {
@@ -27,7 +28,8 @@ struct mount {
 	long tied_below; /* not 0: only because it is tied to another; the id of its parent */
 	long group; /* of its peers, to which unmounts below it propagate; 0: none that must be spared */
 	int is_slave;
-	int error; /* of its unmount in this round */
+	int is_kept; /* in this round, for a container that may still write */
+	int error;   /* of its unmount in this round */
 };
 
 struct mounts {
@@ -51,8 +53,8 @@ void mounts_processes_each(void (*found)(pid_t pid, void *context), void *contex
 /* For each process, the namespaces of its threads. So one namespace comes many times. */
 void mounts_spaces_each(void (*found)(const struct space *space, void *context), void *context);
 
-/* Signal all processes in the namespace of that mount; `how` they have it is for the log. As a rule only the first thread
- * counts: another may be that of a container engine, on a visit. */
+/* Signal all processes in the namespace of that mount; `how` they have it is for the log. Without `by_any_thread` only the
+ * first counts: another may be that of a container engine, on a visit. */
 void mounts_space_signal(const struct mount *mount, const char *how, int signal, int by_any_thread);
 
 int mounts_is_in_chroot(pid_t pid);
@@ -64,6 +66,13 @@ int mounts_space_enter(pid_t pid);
 FILE *mounts_table_open(pid_t pid);
 
 /* ---- mounts.c ---- */
+
+/* NULL: it is not among them. */
+const struct mount *mounts_get(const struct mounts *mounts, long id);
+
+/* Open a mount, and change to the folder that has its mount point. Returns -1 if the path leads elsewhere: a user may own
+ * a folder on it. `self` is /proc/self. */
+int mounts_open(const struct mount *mount, int self);
 
 /* Add a copy of it and of its point, unless it is known or there is no room. */
 void mounts_append(struct mounts *mounts, const struct mount *mount);
@@ -84,6 +93,11 @@ int mounts_are_tied(const struct mount *mount, pid_t pid, long id);
 
 /* Does this process still see that one? */
 int mounts_tied_is_there(const struct mount *mount, pid_t pid);
+
+/* ---- mounts_volumes.c ---- */
+
+/* Signal the containers that have one as a volume, unless `signal` is 0. Before SIGKILL it sets `is_kept` for all their mounts. */
+void mounts_containers_end(struct mounts *mounts, int signal);
 
 /* ---- mounts_users.c ---- */
 

@@ -50,7 +50,7 @@ struct visit {
 
 static void thread_visit(pid_t thread, struct space *last, const struct visit *visit)
 {
-	struct space space = { .pid = thread };
+	struct space space = { .pid = thread, .is_first = !last->pid };
 	char path[64];
 
 	snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)thread);
@@ -95,7 +95,7 @@ static void member_signal(const struct space *space, void *context)
 	const pid_t pid = space->pid;
 
 	if (pid == 1 || pid == getpid() || strcmp(space->name, it->mount->space.name) != 0 ||
-	    (!it->by_any_thread && tgkill(pid, pid, 0) != 0))
+	    (!it->by_any_thread && !space->is_first))
 		return;
 	daemon_log(DAEMON_WARN, "process %d has %s %s: %s", (int)pid, it->mount->point, it->how,
 		   it->signal == SIGKILL ? "killed" : "SIGTERM");

@@ -748,4 +748,8 @@ site() {
 	start 'agent_name x' "agent_type ocf:$T/unfit"
 	await 'halted start here*'
 	inside jq -e .is_spared==0 "/run/holdfast/packages/$P/report"
+	script broken '[ $1 != monitor ] || [ -e asked ] || exit 7' 'touch asked; exit 1'
+	P=broken start 'agent_name x' "agent_type ocf:$T/broken"
+	P=broken await 'halted start here halt*'
+	inside jq -e .is_halt_spared==0 /run/holdfast/packages/broken/report
 }

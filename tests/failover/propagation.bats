@@ -78,20 +78,32 @@ bind_start() {
 	pid_of 'sleep 1042'
 }
 
-# container NUMBER SCRIPT FOLDER: the script mounts below its root, the current folder. It opens a file only for a moment, and
-# ignores SIGTERM. For each row that it has written it adds one to $T/NUMBER.
+# container NUMBER FOLDER SCRIPT [MODE]: the script mounts below its root, the current folder. It opens a file there only for a
+# moment, and adds each row that it has written to $T/NUMBER too. It notes a SIGTERM, and goes on. Its first thread ends if MODE says so.
 container() {
 	there "mkdir -p box$1/data box$1/old box$1/host"
-	inside setsid -f unshare --mount --propagation "${PROPAGATION:-private}" perl -e "
-		system 'mount --bind $R/box$1 $R/box$1'; chdir '$R/box$1'; system q($2);
-		open TOLD, '>>$T/$1'; system 'pivot_root . old'; chdir '/'; \$0 = 'box $1'; \$SIG{TERM} = 'IGNORE';
-		for (1 .. 600) { open(F, '>>$3/rows') and syswrite(F, qq(x\n)) and syswrite(TOLD, qq(x\n)); close F; select undef, undef, undef, 0.1 }
-	" &>/dev/null
-	eventually pid_of "box $1"
+	inside setsid -f unshare --mount --propagation slave python3 -Sc "
+import ctypes, os, signal, threading, time
+def write():
+    for _ in range(600):
+        try:
+            file = os.open('$2/rows$1', os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+            os.write(file, b'x'), os.close(file), os.write(told, b'x')
+        except OSError: pass
+        time.sleep(0.1)
+told, terms = (os.open(name, os.O_WRONLY | os.O_CREAT) for name in ('$T/$1', '$T/terms$1'))
+libc, for_thread_exit = ctypes.CDLL(None), ctypes.CDLL('libgcc_s.so.1')
+signal.signal(signal.SIGTERM, lambda *_: os.write(terms, b'x'))
+os.system('mount --bind $R/box$1 $R/box$1'), os.chdir('$R/box$1'), os.system('$3; pivot_root . old'), os.chdir('/')
+libc.umount2(b'/old', 2), libc.prctl(15, b'box$1'), os.write(told, b'.')
+threading.Thread(target=write).start()
+if '${4-}': libc.pthread_exit(None)
+for _ in range(600): time.sleep(0.1)" &>/dev/null
+	eventually test -s "$T/$1"
 }
 
 @test "S11: a container does not run on without its volume; one that only sees the machine's mounts stays" {
-	local device held
+	local device held n
 	folders
 	mkfs.ext4 -q "$T/disk" 4M
 	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
@@ -100,19 +112,23 @@ container() {
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
 	await 'running*'
 	there 'mkdir srv/db/files; mount --bind srv/db/files srv/other'
-	container 1 "mount --bind $R/srv/db/files data; umount $R/srv/other" /data
-	container 2 "mount -t tmpfs t data; mount --mkdir --bind $R/srv/db/files data/in; umount $R/srv/other" /data/in
-	container 3 "umount $R/srv/other; mount --rbind $R/srv host" /none
-	PROPAGATION=slave container 4 "mount --rbind $R/srv host" /none
-	user 1048 : unshare --mount
-	eventually test -s "$T/1" -a -s "$T/2"
+	container 1 /data "mount --bind $R/srv/db/files data"
+	container 2 /data/in "mount -t tmpfs t data; mount --mkdir --bind $R/srv/db/files data/in"
+	container 3 /data/in "mount --bind $R/srv/db data; mount --mkdir --bind $R/srv/db/files data/in"
+	container 4 /data "mount --bind $R/srv/db/files data" leaderless
+	container 5 /data "mount --bind $R/srv/db/files data; mount -o remount,bind,ro $R/box5"
+	container 6 /none "mount --rbind $R/srv host"
+	container 7 /none "mount --rbind $R/srv host; mount --make-rprivate host"
+	user 1048 'mount --bind srv/db/files inner' unshare --mount
+	user 1049 'cd srv/db'
 	halt
-	is_gone 'box 1'
-	is_gone 'box 2'
-	there 'test ! -e box1/data/rows'
+	for n in 1 2 3 4 5; do
+		run ! inside sh -c "ps -eLo state=,comm= | grep -x '[^Z] box$n'"
+		[ "$(debugfs -R "cat files/rows$n" "$device" 2>/dev/null | wc -c)" -ge $(($(wc -c <"$T/$n") - 1)) ]
+	done
+	[[ -s $T/terms1 && ! -s $T/terms6 && ! -s $T/terms7 ]]
 	pid_of 'sleep 1048'
-	run ! logged '/host/.* as a volume'
-	inside kill -KILL "$(pid_of 'box 3')" "$(pid_of 'box 4')"
+	inside pkill -KILL -x 'box[67]'
 }
 
 @test "a source that is mounted on the same folder stays, with its user" {
@@ -399,10 +415,11 @@ binds_end() {
 	is_gone "$P"
 }
 
-@test "S11: and in one that a single thread has" {
+# thread_leaves [WRAPPER...]: a second thread takes a private namespace, whose root is $T/root
+thread_leaves() {
 	folders
 	bind_start
-	inside setsid -f python3 -Sc "
+	inside setsid -f "$@" python3 -Sc "
 import ctypes, os, threading, time
 def leave():
     libc = ctypes.CDLL(None)
@@ -413,9 +430,19 @@ def leave():
 threading.Thread(target=leave).start()" "$P" &>/dev/null
 	eventually test -L "$T/root"
 	there "touch source/here; test -e $T/root/$R/srv/db/here"
+}
+
+@test "S11: and in one that a single thread has" {
+	thread_leaves
 	halt
 	there "test -d $T/root/$R/srv/db; test ! -e $T/root/$R/srv/db/here"
 	inside pkill -f "^python3.* $P\$"
+}
+
+@test "whose process is killed if a user namespace has locked it" {
+	thread_leaves unshare --map-root-user
+	halt
+	there "test ! -e $T/root/"
 }
 
 @test "S1: a mount table that cannot be read may have a copy" {
