@@ -3,7 +3,7 @@
 # Makefile - the whole build: one file, no recursion into folders. `make help` lists the targets.
 #
 #   SAN=1     ASan and UBSan, into build-san/ instead of build/
-#   CC=clang  another compiler; a change of compiler or flags rebuilds what it touches
+#   CC=NAME   GCC 16 or clang 22, or later; a change of compiler or flags rebuilds what it touches
 #   B=DIR     build into DIR
 #   V=1       show the commands
 #
@@ -57,9 +57,12 @@ pkg_check = $(if $(findstring MISSING,$(1)),$(error pkg-config does not know "$(
 pkg_cflags = $(foreach p,$(filter-out -l%,$(1)),$(call pkg_check,$(call once,PKG_CFLAGS_$p,$(PKG_CONFIG) --cflags $p || echo MISSING),$p))
 pkg_libs = $(filter -l%,$(1)) $(foreach p,$(filter-out -l%,$(1)),$(call pkg_check,$(call once,PKG_LIBS_$p,$(PKG_CONFIG) --libs $p || echo MISSING),$p))
 
-# Hardening that not every compiler or machine has.
-cc_has = $(call once,CC_HAS$(1),echo 'int x;' | $(CC) -Werror $(1) -x c -c -o /dev/null - 2>&1 >/dev/null | grep -q . || echo $(1))
+# A flag that not every compiler or machine has.
+cc_has = $(call once,CC_HAS$(subst =,_,$(1)),echo 'int x;' | $(CC) -Werror $(1) -x c -c -o /dev/null - 2>&1 >/dev/null | grep -q . || echo $(1))
 
+# Since GCC 15 "= { 0 }" clears only the first member of a union, and no padding. Such values are compared, and sent.
+# clang clears all by itself.
+LANGUAGE = -std=gnu23 $(call cc_has,-fzero-init-padding-bits=all)
 WARNINGS := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wvla -Werror
 HARDENING = -fstack-protector-strong $(call cc_has,-fstack-clash-protection) $(call cc_has,-fcf-protection)
 
@@ -86,7 +89,7 @@ $(foreach f,$(WAITING),$(B)/obj/$f/%.o) $(B)/obj/%_io.o: private VARIANT_CFLAGS 
 endif
 
 ALL_CPPFLAGS = -D_GNU_SOURCE -DHOLDFAST_VERSION='"$(VERSION)"' -DHOLDFAST_DATE='"$(DATE)"' -I. $(CPPFLAGS)
-ALL_CFLAGS = -std=gnu11 $(CFLAGS) $(WARNINGS) $(VARIANT_CFLAGS)
+ALL_CFLAGS = $(LANGUAGE) $(CFLAGS) $(WARNINGS) $(VARIANT_CFLAGS)
 ALL_LDFLAGS = $(VARIANT_LDFLAGS) -Wl,-z,relro,-z,now -Wl,--as-needed $(LDFLAGS)
 
 # ---- rules for libraries and programs ------------------------------------------------------------
@@ -323,6 +326,9 @@ $(B)/lib/%.a:
 # Two stamps, rewritten only when their content changes: the compiler with its flags, on which
 # every object hangs, and the list of sources, so that a file that goes away leaves its archive.
 $(B)/.flags: FORCE
+	@printf '#if __GNUC__ < 16 && __clang_major__ < 22\n#error\n#endif\n' | $(CC) -E - >/dev/null 2>&1 || { \
+		echo 'make: $(CC) is missing or too old: Holdfast needs GCC 16 or clang 22. Name one, as in "make CC=gcc-16";' \
+			'Debian 12 has the package clang-22' >&2; exit 1; }
 	@mkdir -p $(@D)
 	@{ $(CC) --version; echo '$(subst ','\'',$(ALL_CPPFLAGS) $(ALL_CFLAGS) $(ALL_LDFLAGS))'; } >$@.$$$$; \
 	if cmp -s $@.$$$$ $@; then rm -f $@.$$$$; else mv $@.$$$$ $@; fi
@@ -392,7 +398,7 @@ $(B)/tests/test_disk_iscsi: | $(B)/tests/held_write.so
 $(WATCHDOG_FAKE) $(addprefix $(B)/tests/,faulty_sync.so adapter_sg.so held_write.so held_address.so):
 	@mkdir -p $(@D)
 	@$(STEP) "  LD    $@"
-	$(Q)$(CC) -std=gnu11 -O1 -g $(WARNINGS) -I. -D_GNU_SOURCE -fPIC -shared -o $@ $<
+	$(Q)$(CC) $(LANGUAGE) -O1 -g $(WARNINGS) -I. -D_GNU_SOURCE -fPIC -shared -o $@ $<
 
 UNIT_TESTS := $(patsubst %.c,$(B)/tests/%,$(notdir $(UNIT_SOURCES)))
 # Those that wait longest come first. So they run beside those that compute, and none is left alone at the end.
@@ -494,7 +500,7 @@ run-lab: run-test-programs
 	@HOLDFAST_BUILD=$(abspath $(B)) tests/lab/run $(LAB)
 
 run-lint:
-	@CC='$(CC)' LINT_FLAGS='-std=gnu11 $(filter-out -Werror,$(WARNINGS)) $(subst ','\'',$(ALL_CPPFLAGS)) $(call pkg_cflags,$(sort $(foreach l,$(ALL_LIBRARIES),$(PACKAGES_$l))))' \
+	@CC='$(CC)' LINT_FLAGS='-std=gnu23 $(filter-out -Werror,$(WARNINGS)) $(subst ','\'',$(ALL_CPPFLAGS)) $(call pkg_cflags,$(sort $(foreach l,$(ALL_LIBRARIES),$(PACKAGES_$l))))' \
 		tests/lint/run $(B)
 
 # ---- fuzzing -------------------------------------------------------------------------------------
@@ -519,7 +525,7 @@ $(foreach t,$(FUZZ_SOURCES),$(eval $(call fuzz_program,$t,$(call linked_by,$t)))
 endif
 
 fuzz-programs:
-	+@$(MAKE) --no-print-directory FUZZ_BUILD=1 SAN= CC=clang B=build-fuzz $(FUZZ_PROGRAMS)
+	+@$(MAKE) --no-print-directory FUZZ_BUILD=1 SAN= CC=clang-22 B=build-fuzz $(FUZZ_PROGRAMS)
 
 run-fuzz: fuzz-programs
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) tests/fuzz/run build-fuzz $(FUZZ_PROGRAMS)
@@ -621,7 +627,7 @@ run-deb-check: run-deb
 	@tests/deb/run $(DEB)
 
 run-format:
-	find . -path './build*' -prune -o -name '*.[ch]' -print | xargs clang-format -i
+	find . -path './build*' -prune -o -name '*.[ch]' -print | xargs clang-format-22 -i
 
 # For editors (clangd): every compilation, as make would run it where nothing is built.
 run-compile_commands.json:
@@ -672,6 +678,6 @@ help:
 	@echo '  make deps                   the packages for all of these but lab and bench'
 	@echo '  make clean                  removes build, build-san, build-fuzz'
 	@echo 'As root each installs the Debian packages that it needs; otherwise it prints the command that does.'
-	@echo 'CC=clang, SAN=1, V=1 (show commands), CFLAGS, LDFLAGS work with all of them.'
+	@echo 'CC=clang-22, SAN=1, V=1 (show commands), CFLAGS, LDFLAGS work with all of them.'
 
 -include $(sort $(OBJECTS:.o=.d))

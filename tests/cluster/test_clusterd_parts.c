@@ -84,7 +84,7 @@ static void cut_of_an_earlier_loss_spares_none(void **state)
 
 static void cut_does_not_count_beyond_a_missed_view(void **state)
 {
-	struct view view;
+	static struct view view;
 
 	(void)state;
 	conf.nodes[2].has_power = 1;
