@@ -123,7 +123,7 @@ static void copies_read(const struct planner *p, struct item *item)
 			item->left |= node_bit(n);
 	item->in[COPY_HALTED] &= ~item->left;
 	item->in[COPY_BLOCKED] |= item->left;
-	item->present = (uint16_t) ~(item->in[COPY_HALTED] | item->in[COPY_LOST]) | item->left;
+	item->present = (uint16_t)~(item->in[COPY_HALTED] | item->in[COPY_LOST]) | item->left;
 	item->alive = item->present &
 		      ~(item->in[COPY_FAILING] | item->in[COPY_HALTING] | item->in[COPY_BLOCKED]);
 	EACH_NODE (n, ALL_NODES) {

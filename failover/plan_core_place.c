@@ -17,7 +17,7 @@ struct offer {
 	int64_t stickiness;	/* its part of the score */
 };
 
-#define MERIT(offer, why) ((offer)->merits[(why)-WHY_ASKED])
+#define MERIT(offer, why) ((offer)->merits[(why) - WHY_ASKED])
 
 /* ---- taking nodes ---- */
 

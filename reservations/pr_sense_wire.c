@@ -39,9 +39,7 @@ static const struct sense_row {
 	enum pr_attention attention;
 } senses[] = {
 #define ATTENTION(asc, ascq, kind)                                                                 \
-	{                                                                                          \
-		KEY_UNIT_ATTENTION, asc, ascq, PR_MEANS_ATTENTION, PR_ATTENTION_##kind             \
-	}
+	{ KEY_UNIT_ATTENTION, asc, ascq, PR_MEANS_ATTENTION, PR_ATTENTION_##kind }
 	ATTENTION(0x2a, 0x03, RESERVATIONS_PREEMPTED),
 	ATTENTION(0x2a, 0x04, RESERVATIONS_RELEASED),
 	ATTENTION(0x2a, 0x05, REGISTRATIONS_PREEMPTED),
@@ -54,9 +52,7 @@ static const struct sense_row {
 	ATTENTION(0x3f, 0x0e, LUNS_CHANGED),
 #undef ATTENTION
 #define REFUSAL(asc, ascq, means)                                                                  \
-	{                                                                                          \
-		KEY_ILLEGAL_REQUEST, asc, ascq, PR_MEANS_##means, PR_ATTENTION_NONE                \
-	}
+	{ KEY_ILLEGAL_REQUEST, asc, ascq, PR_MEANS_##means, PR_ATTENTION_NONE }
 	REFUSAL(0x1a, 0x00, INVALID_LENGTH),
 	REFUSAL(0x20, 0x00, INVALID_COMMAND),
 	REFUSAL(0x24, 0x00, INVALID_FIELD),

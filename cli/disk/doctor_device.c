@@ -186,9 +186,9 @@ static enum cache cache_by_kernel(const char *url)
 
 static void cache_tell(struct doctor *doctor, const struct disk_facts *facts)
 {
-	static const char *const words[] = {
-		[CACHE_UNKNOWN] = "unknown", [CACHE_OFF] = "off", [CACHE_ON] = "on"
-	};
+	static const char *const words[] = { [CACHE_UNKNOWN] = "unknown",
+					     [CACHE_OFF] = "off",
+					     [CACHE_ON] = "on" };
 	struct session_disk *disk = doctor->at_hand->disk;
 	json_t *members = json_object();
 	enum cache cache;

@@ -166,7 +166,7 @@ static void fact_shade(struct drawing *d, const json_t *fact)
 		json_object_set_new(lane_get(d, kind, member_text(fact, kind)), who,
 				    json_integer(member_is(fact, "state", "up")		? SHADE_UP
 						 : member_is(fact, "state", "degraded") ? SHADE_WEAK
-						 : member_is(fact, "state", "down")	? SHADE_DOWN
+						 : member_is(fact, "state", "down") ? SHADE_DOWN
 										    : SHADE_OFF));
 	}
 }

@@ -86,7 +86,7 @@ static void subnet_address_put(FILE *out, const char *given)
 	snprintf(ip, sizeof ip, "%.*s", (int)(slash - given), given);
 	size = cluster_conf_ip(ip, bytes);
 	for (unsigned long bit = strtoul(slash + 1, NULL, 10); bit < size * 8; bit++)
-		bytes[bit / 8] &= (uint8_t) ~(0x80 >> bit % 8);
+		bytes[bit / 8] &= (uint8_t)~(0x80 >> bit % 8);
 	inet_ntop(size == 4 ? AF_INET : AF_INET6, bytes, subnet, sizeof subnet);
 	strncat(subnet, slash, 16);
 	line_put(out, "ip_subnet", subnet);

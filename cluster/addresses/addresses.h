@@ -38,7 +38,7 @@ struct round {
 	struct subnet {
 		char interface[IFNAMSIZ];
 		int has_link;
-	} * subnets;
+	} *subnets;
 	struct netlink_address *addresses; /* one for each */
 	size_t subnets_count;
 };

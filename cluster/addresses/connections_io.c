@@ -38,7 +38,7 @@ static struct peer {
 	struct client {
 		struct ip_connection connection;
 		unsigned tickles;
-	} * clients;
+	} *clients;
 	size_t count;
 } peers[VIEW_SLOTS];
 

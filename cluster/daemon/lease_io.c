@@ -319,9 +319,9 @@ static void dependant_tell(const struct clusterd *daemon, struct dependant *it)
 
 struct lease_verdict lease_look(struct clusterd *daemon)
 {
-	static const char *const stops[] = {
-		[LEASE_NO_QUORUM] = "no quorum", [LEASE_HALT] = "halt", [LEASE_EVICTED] = "evicted"
-	};
+	static const char *const stops[] = { [LEASE_NO_QUORUM] = "no quorum",
+					     [LEASE_HALT] = "halt",
+					     [LEASE_EVICTED] = "evicted" };
 	const struct memory *memory = daemon->memory;
 	struct lease_verdict verdict = lease_core_judge(&memory->lease, clock_now());
 

@@ -16,9 +16,9 @@ static struct rpc_link to_ourselves;
 void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weight weight,
 		    json_t *fields, const char *fmt, ...)
 {
-	static const char *const weights[] = {
-		[DAEMON_FAULT] = "fault", [DAEMON_WARN] = "warning", [DAEMON_INFO] = "info"
-	};
+	static const char *const weights[] = { [DAEMON_FAULT] = "fault",
+					       [DAEMON_WARN] = "warning",
+					       [DAEMON_INFO] = "info" };
 	char text[DAEMON_TEXT_BYTES];
 	unsigned topic = 0;
 	json_t *event;

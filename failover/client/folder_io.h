@@ -45,10 +45,7 @@ struct field {
 	size_t offset, bytes;
 };
 
-#define FIELD(type, member)                                                                        \
-	{                                                                                          \
-#member, offsetof(type, member), sizeof(((type *)0)->member)                       \
-	}
+#define FIELD(type, member) { #member, offsetof(type, member), sizeof(((type *)0)->member) }
 
 json_t *fields_pack(const struct field *fields, const void *from);
 

@@ -25,7 +25,7 @@ static struct crash {
 		agent[CLUSTER_WORD_BYTES]; /* "": the record has not been read */
 	enum crash_finding told;
 	mono_t asked_at, ask_at; /* the latter MONO_NEVER: it is clear, or being asked */
-} * crashes;
+} *crashes;
 static size_t count, asked;
 static mono_t began;
 

@@ -221,10 +221,9 @@ static int criterion_holds(const struct package_criterion *criterion, const char
 	const long long number = strtoll(value, &end, 10);
 	const int difference = (number > criterion->limit) - (number < criterion->limit);
 	const int holds[] = {
-		[IS_EQUAL] = difference == 0,
-		[IS_UNEQUAL] = difference != 0,
-		[IS_LESS] = difference<0, [IS_AT_MOST] = difference <= 0, [IS_MORE] = difference> 0,
-		[IS_AT_LEAST] = difference >= 0,
+		[IS_EQUAL] = difference == 0, [IS_UNEQUAL] = difference != 0,
+		[IS_LESS] = difference < 0,   [IS_AT_MOST] = difference <= 0,
+		[IS_MORE] = difference > 0,   [IS_AT_LEAST] = difference >= 0,
 	};
 
 	if (strcmp(value, "unknown") == 0)

@@ -21,9 +21,7 @@ enum {
 
 #define SILENT_EDITS                                                                               \
 	{ "login_timeout", "1" }, { "shell_timeout", "1" }, { "power_timeout", "1" },              \
-	{                                                                                          \
-		"retry_on", "1"                                                                    \
-	}
+		{ "retry_on", "1" }
 
 /* ---- reading ---- */
 

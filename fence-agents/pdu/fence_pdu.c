@@ -448,12 +448,22 @@ static int op_list(struct fence_ctx *ctx, fence_list_cb cb, void *arg)
 
 #define AGENT(agent_name, agent_class, short_text, long_text)                                      \
 	{                                                                                          \
-		.abi = FENCE_AGENT_ABI, .name = (agent_name), .device_class = (agent_class),       \
-		.flags = FENCE_AGENT_PLUGS, .shortdesc = (short_text),                             \
-		.longdesc = long_text "\n\n" COMMON_TEXT, .vendor_url = "",                        \
-		.options = pdu_options, .validate = pdu_options_check, .open = op_open,            \
-		.list = op_list, .power_get = op_power_get, .power_set = op_power_set,             \
-		.cycle = op_cycle, .privilege = op_privilege, .close = op_close,                   \
+		.abi = FENCE_AGENT_ABI,                                                            \
+		.name = (agent_name),                                                              \
+		.device_class = (agent_class),                                                     \
+		.flags = FENCE_AGENT_PLUGS,                                                        \
+		.shortdesc = (short_text),                                                         \
+		.longdesc = long_text "\n\n" COMMON_TEXT,                                          \
+		.vendor_url = "",                                                                  \
+		.options = pdu_options,                                                            \
+		.validate = pdu_options_check,                                                     \
+		.open = op_open,                                                                   \
+		.list = op_list,                                                                   \
+		.power_get = op_power_get,                                                         \
+		.power_set = op_power_set,                                                         \
+		.cycle = op_cycle,                                                                 \
+		.privilege = op_privilege,                                                         \
+		.close = op_close,                                                                 \
 	}
 
 /* In the order of `classes`. */

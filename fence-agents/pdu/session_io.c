@@ -98,10 +98,7 @@ struct protocol {
 	size_t length;
 };
 
-#define PROTOCOL(word, id)                                                                         \
-	{                                                                                          \
-		word, id, OID_LENGTH(id)                                                           \
-	}
+#define PROTOCOL(word, id) { word, id, OID_LENGTH(id) }
 
 static const struct protocol *protocol_find(const struct protocol *table, const char *word)
 {

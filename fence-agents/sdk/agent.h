@@ -104,10 +104,7 @@ struct fence_option {
  * password_script with it), plug and plug_separator.
  * Some options every agent has without naming them: action, delay, the timeouts, method, retry_on,
  * json ..., and off_time where the device class is one that cuts the power. */
-#define FENCE_STD(n, ...)                                                                          \
-	{                                                                                          \
-		.name = (n), .type = FENCE_OPT_STANDARD, ##__VA_ARGS__                             \
-	}
+#define FENCE_STD(n, ...) { .name = (n), .type = FENCE_OPT_STANDARD, ##__VA_ARGS__ }
 
 /* The open agent: option values, deadline, error and the author's own pointer. */
 struct fence_ctx;

@@ -65,7 +65,7 @@ int ip_same(const struct ip *a, const struct ip *b)
 struct ip ip_subnet(struct ip ip)
 {
 	for (unsigned bit = ip.prefix; bit < 8u * ip.size; bit++)
-		ip.bytes[bit / 8] &= (uint8_t) ~(0x80 >> bit % 8);
+		ip.bytes[bit / 8] &= (uint8_t)~(0x80 >> bit % 8);
 	return ip;
 }
 
@@ -149,9 +149,8 @@ void ip_announcement_out(struct ip_packet *packet, const struct ip *ip, const ui
 {
 	static const struct ip all_nodes = { .size = IP_V6, .bytes = { 0xff, 2, [15] = 1 } };
 	/* The option is the target's link-layer address. */
-	uint8_t message[ND_BYTES + ND_OPTION_BYTES] = {
-		ND_ADVERTISE, [4] = ND_OVERRIDE, [ND_BYTES] = 2, 1
-	};
+	uint8_t message[ND_BYTES + ND_OPTION_BYTES] = { ND_ADVERTISE, [4] = ND_OVERRIDE,
+							[ND_BYTES] = 2, 1 };
 
 	if (ip->size == IP_V4) {
 		arp_out(packet, ip, ip, mac);

@@ -652,10 +652,8 @@ static struct row *row_find(const char *heading, const char *field)
 }
 
 #define FIELD(kind_index, type, name, other)                                                       \
-	{                                                                                          \
-		(kind_index), #name, offsetof(struct type, name), sizeof((struct type *)0)->name,  \
-			(other)                                                                    \
-	}
+	{ (kind_index), #name, offsetof(struct type, name), sizeof((struct type *)0)->name,        \
+	  (other) }
 
 /* Fields that a record can have otherwise: setting their first byte to `other` must change their
  * bytes in the record, and no others. */

@@ -32,7 +32,7 @@ static struct {
 	int is_confined, awaits_lease, calls, waits, lacks_environment;
 	int removes_first;
 	char killed[64]; /* names of groups */
-} * seen;
+} *seen;
 
 /* ---- the machine ---- */
 

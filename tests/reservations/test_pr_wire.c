@@ -36,10 +36,9 @@ static void test_in(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		/* "Persistent reservation in cdb: [5e SA 00 00 00 00 00 LL LL 00]" */
-		const uint8_t want[PR_CDB_BYTES] = {
-			0x5e, rows[i].action, [7] = (uint8_t)(rows[i].bytes >> 8),
-			[8] = (uint8_t)rows[i].bytes
-		};
+		const uint8_t want[PR_CDB_BYTES] = { 0x5e, rows[i].action,
+						     [7] = (uint8_t)(rows[i].bytes >> 8),
+						     [8] = (uint8_t)rows[i].bytes };
 		uint8_t cdb[PR_CDB_BYTES];
 
 		assert_int_equal(pr_in_encode(rows[i].command, cdb), rows[i].bytes);

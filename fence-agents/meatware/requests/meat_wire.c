@@ -46,13 +46,9 @@ struct form {
 };
 
 #define REQUEST(n, k, m)                                                                           \
-	{                                                                                          \
-		(n), (k), offsetof(struct meat_request, m), sizeof((struct meat_request *)0)->m    \
-	}
+	{ (n), (k), offsetof(struct meat_request, m), sizeof((struct meat_request *)0)->m }
 #define ANSWER(n, k, m)                                                                            \
-	{                                                                                          \
-		(n), (k), offsetof(struct meat_answer, m), sizeof((struct meat_answer *)0)->m      \
-	}
+	{ (n), (k), offsetof(struct meat_answer, m), sizeof((struct meat_answer *)0)->m }
 
 /* The id comes first in both: the END line repeats it. */
 static const struct field request_fields[] = {
