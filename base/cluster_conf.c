@@ -344,11 +344,10 @@ static int set_guard(struct cluster_parse *p, const struct row *row, const char 
 	return url_check(p, url);
 }
 
-static int set_subnet(struct cluster_parse *p, const struct row *row, const char *value)
+static int set_subnet(struct cluster_parse *p, const struct row *, const char *value)
 {
 	char ip[64];
 
-	(void)row;
 	p->subnet = keep(p, value);
 	p->subnet_line = p->reader.line;
 	p->is_monitored = 0;

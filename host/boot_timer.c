@@ -12,12 +12,11 @@
 
 #define NS_PER_S INT64_C(1000000000)
 
-static void timer_polled(uv_poll_t *poll, int status, int events)
+static void timer_polled(uv_poll_t *poll, int status, int)
 {
 	struct boot_timer *timer = poll->data;
 	uint64_t expirations;
 
-	(void)events;
 	/* EAGAIN: it was set anew between the wake-up and this call. */
 	if (status == 0 && read(timer->fd, &expirations, sizeof expirations) < 0)
 		return;

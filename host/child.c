@@ -137,12 +137,10 @@ static void capture_close(struct capture *capture)
 }
 
 /* Every read is consumed before the next begins, so that one buffer serves all children. */
-static void capture_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void capture_buffer(uv_handle_t *, size_t, uv_buf_t *buf)
 {
 	static char shared[READ_BYTES];
 
-	(void)handle;
-	(void)suggested;
 	*buf = uv_buf_init(shared, sizeof shared);
 }
 
@@ -212,12 +210,11 @@ static void child_input_close(struct child *child)
 		uv_close((uv_handle_t *)&child->input, child_handle_closed);
 }
 
-static void child_fed(uv_write_t *write, int status)
+static void child_fed(uv_write_t *write, int)
 {
 	struct child *child = write->data;
 
 	/* A program that does not read its input is free not to. */
-	(void)status;
 	explicit_bzero(child->feed, child->feed_bytes);
 	child_input_close(child);
 }

@@ -181,9 +181,8 @@ ssize_t file_read(const char *path, char *text, size_t size)
 	return error ? -1 : (ssize_t)length;
 }
 
-static int is_lack(const char *path, int error)
+static int is_lack(const char *, int error)
 {
-	(void)path;
 	return error == EMFILE || error == ENFILE || error == ENOMEM;
 }
 

@@ -674,19 +674,17 @@ enum group_left group_kill(const char *name)
 }
 
 /* It was made for a lock that was never got. */
-static void unused_remove(const char *name, void *context)
+static void unused_remove(const char *name, void *)
 {
 	char note[2];
 
-	(void)context;
 	if (group_note_get(name, note, sizeof note) == -ENODATA)
 		group_remove(name);
 }
 
 /* The kernel refuses while it has a process or a group. */
-static void empty_remove(int parent, const char *path, void *context)
+static void empty_remove(int parent, const char *path, void *)
 {
-	(void)context;
 	unlinkat(parent, path, AT_REMOVEDIR);
 }
 

@@ -89,9 +89,8 @@ static int is_open_there(const struct mounts *mounts, pid_t pid, const char *lin
 }
 
 /* A socket's queue and an io_uring hold files that /proc does not name. */
-static int hides_files(const struct mounts *mounts, pid_t pid, const char *link, const char *fdinfo)
+static int hides_files(const struct mounts *, pid_t, const char *link, const char *fdinfo)
 {
-	(void)mounts, (void)pid;
 	if (strncmp(link, "socket:", 7) == 0)
 		return mounts_number_read(AT_FDCWD, fdinfo, "scm_fds:") > 0;
 	return strcmp(link, "anon_inode:[io_uring]") == 0 &&

@@ -23,12 +23,11 @@ struct pr_client {
 	struct pr_client_answer *answer;
 };
 
-static void answered(struct disk *disk, const struct disk_answer *done, void *context)
+static void answered(struct disk *, const struct disk_answer *done, void *context)
 {
 	struct pr_client *client = context;
 	struct pr_client_answer *answer = client->answer;
 
-	(void)disk;
 	/* What comes late was told as "no answer", and stays that. */
 	if (done->kind != DISK_DONE || !client->waiting || done->token != client->token)
 		return;

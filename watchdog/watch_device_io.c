@@ -345,10 +345,8 @@ static int file_pet(struct device *device)
 	return file_line(device->fd, "pet");
 }
 
-static int file_left(struct device *device, uint32_t *left_ms)
+static int file_left(struct device *, uint32_t *)
 {
-	(void)device;
-	(void)left_ms;
 	return -1;
 }
 

@@ -428,9 +428,8 @@ int admin_await(struct admin *admin, unsigned node, const char *what,
 	}
 }
 
-static int is_member(const json_t *status, const void *context)
+static int is_member(const json_t *status, const void *)
 {
-	(void)context;
 	return member_is(status, "state", "member") && member_is_true(status, "quorate");
 }
 

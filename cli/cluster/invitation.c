@@ -138,11 +138,10 @@ static void guest_opened(struct stream *stream)
 	stream_close(stream);
 }
 
-static void guest_ended(struct stream *stream, const struct err *err)
+static void guest_ended(struct stream *stream, const struct err *)
 {
 	struct host *host = stream_context(stream);
 
-	(void)err;
 	for (size_t i = 0; i < GUESTS_MAX; i++)
 		if (host->guests[i] == stream)
 			host->guests[i] = NULL;

@@ -225,9 +225,8 @@ int setup_found(struct admin *admin, struct cluster_file *draft)
 		       ?: invitation_serve(admin, admin_silent(admin, admin->nodes));
 }
 
-static int has_view(const json_t *status, const void *context)
+static int has_view(const json_t *status, const void *)
 {
-	(void)context;
 	return member_number(status, "epoch") != 0;
 }
 

@@ -41,9 +41,8 @@ static int is_in_reach(const struct admin *admin, unsigned node)
 	return shares && now->port == next->port;
 }
 
-static int follows_log(const json_t *status, const void *context)
+static int follows_log(const json_t *status, const void *)
 {
-	(void)context;
 	return member_is_true(status, "quorate") &&
 	       !member_is_true(json_object_get(status, "config"), "log_differs");
 }

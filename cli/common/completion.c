@@ -13,9 +13,8 @@ void completion_offer(const struct cli *cli, const char *word, const char *about
 		printf("%s%s%s\n", word, about ? "\t" : "", about ? about : "");
 }
 
-void completion_files(const struct cli *cli)
+void completion_files(const struct cli *)
 {
-	(void)cli;
 	puts(":files");
 }
 

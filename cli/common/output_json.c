@@ -4,25 +4,17 @@
  */
 #include "cli/common/output.h"
 
-static void json_begin(struct output *out, const char *const *headings, size_t count)
+static void json_begin(struct output *out, const char *const *, size_t)
 {
-	(void)headings;
-	(void)count;
 	out->in_table = 1;
 }
 
-static void json_row(struct output *out, const struct output_cell *cells, size_t count)
+static void json_row(struct output *, const struct output_cell *, size_t)
 {
-	(void)out;
-	(void)cells;
-	(void)count;
 }
 
-static void json_line(struct output *out, enum output_style style, const char *text)
+static void json_line(struct output *, enum output_style, const char *)
 {
-	(void)out;
-	(void)style;
-	(void)text;
 }
 
 static void json_object_print(struct output *out, json_t *object)

@@ -148,9 +148,8 @@ static void text_line(struct output *out, enum output_style style, const char *t
 	row->is_line = 1;
 }
 
-static void text_object(struct output *out, json_t *object)
+static void text_object(struct output *, json_t *object)
 {
-	(void)out;
 	json_decref(object);
 }
 

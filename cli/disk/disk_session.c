@@ -40,12 +40,11 @@ static void reinstate_look(struct session_disk *disk, const struct disk_answer *
 	disk_reinstate(disk->disk, &err);
 }
 
-static void answered(struct disk *handle, const struct disk_answer *answer, void *context)
+static void answered(struct disk *, const struct disk_answer *answer, void *context)
 {
 	struct session_disk *disk = context;
 	struct disk_session *session = disk->session;
 
-	(void)handle;
 	if (answer->token & HB_IO_TOKEN_BIT) {
 		if (session->io) {
 			reinstate_look(disk, answer);

@@ -205,9 +205,8 @@ static void alarm_fired(struct boot_timer *timer)
 		leave(test);
 }
 
-static void interrupted(uv_signal_t *handle, int number)
+static void interrupted(uv_signal_t *handle, int)
 {
-	(void)number;
 	leave(handle->data);
 }
 

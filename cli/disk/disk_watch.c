@@ -119,11 +119,10 @@ static void fired(struct boot_timer *timer)
 	boot_timer_set(timer, mono_min(watch->next, watch->until));
 }
 
-static void interrupted(uv_signal_t *handle, int number)
+static void interrupted(uv_signal_t *handle, int)
 {
 	struct watch *watch = handle->data;
 
-	(void)number;
 	watch->done = 1;
 }
 

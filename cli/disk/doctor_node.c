@@ -57,12 +57,11 @@ struct node_search {
 	char wanted_name[NODE_NAME_BYTES]; /* of another machine in that slot */
 };
 
-static void node_take(struct doctor *doctor, const struct heartbeat_record *beat, void *context)
+static void node_take(struct doctor *, const struct heartbeat_record *beat, void *context)
 {
 	struct node_search *search = context;
 	uint16_t node = beat->head.node;
 
-	(void)doctor;
 	if (memcmp(beat->machine, search->machine, sizeof search->machine) == 0) {
 		if (search->ours && search->ours != node)
 			search->ours_too = node;
@@ -105,11 +104,10 @@ int doctor_node_find(struct doctor *doctor, uint16_t from_lockd, struct err *err
 /* ---- timeouts ---- */
 
 /* The shortest of what the nodes publish: the disk has to do for all of them. */
-static void times_take(struct doctor *doctor, const struct heartbeat_record *beat, void *context)
+static void times_take(struct doctor *, const struct heartbeat_record *beat, void *context)
 {
 	struct doctor_times *times = context;
 
-	(void)doctor;
 	if (beat->state == SLOT_LEFT)
 		return;
 	if (times->source == NULL || beat->interval_ms < times->interval_ms)

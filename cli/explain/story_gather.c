@@ -206,8 +206,7 @@ static const char *words_boot(const struct story *story, const json_t *words)
 	return boot;
 }
 
-static void words_add_fact(void *story, uint16_t node, const char *name,
-			   const struct words_line *line)
+static void words_add_fact(void *story, uint16_t, const char *name, const struct words_line *line)
 {
 	const size_t mark = strlen(WORDS_OF_CLUSTERD);
 	const size_t skip = line->bytes > mark && memcmp(line->text, WORDS_OF_CLUSTERD, mark) == 0
@@ -224,7 +223,6 @@ static void words_add_fact(void *story, uint16_t node, const char *name,
 				 clean_string(line->text + skip, line->bytes - skip));
 	const char *boot = event_is_whole(fact) ? words_boot(story, fact) : NULL;
 
-	(void)node;
 	if (!boot) {
 		json_decref(fact);
 		return;

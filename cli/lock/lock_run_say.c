@@ -45,9 +45,8 @@ static const char *phrase_find(const struct phrase *phrases, const json_t *objec
 	return phrases->text;
 }
 
-static void alarm_rings(int signal)
+static void alarm_rings(int)
 {
-	(void)signal;
 }
 
 /* A reader that stalls must not keep us from ending the command, so an alarm interrupts the write. O_NONBLOCK would

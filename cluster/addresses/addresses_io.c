@@ -231,13 +231,12 @@ static int kernel_may_keep_more(mono_t until)
 	return mono_before(until, kept) && mono_before(clock_now(), kept);
 }
 
-static void round_begin(uv_timer_t *timer)
+static void round_begin(uv_timer_t *)
 {
 	struct clusterd *daemon = part.daemon;
 	struct round *round = &part.round;
 	struct err err;
 
-	(void)timer;
 	round->wants_subnets = 0;
 	FOR_EACH_QUESTION (it) {
 		it->is_in_round = 1;
@@ -266,9 +265,8 @@ static void round_ask(void)
 		uv_timer_start(&part.timer, round_begin, 0, 0);
 }
 
-static void round_work(struct errand *errand)
+static void round_work(struct errand *)
 {
-	(void)errand;
 	round_run(&part.round);
 }
 
@@ -286,11 +284,10 @@ static void lifetimes_note(const struct round *round)
 	part.daemon->memory->addresses_kept_until = round->until;
 }
 
-static void round_done(struct errand *errand)
+static void round_done(struct errand *)
 {
 	struct round *round = &part.round;
 
-	(void)errand;
 	for (size_t i = round->count; i-- > 0;) {
 		if (!round->held[i].is_dropped)
 			continue;

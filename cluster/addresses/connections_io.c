@@ -44,9 +44,8 @@ static struct peer {
 
 /* ---- our clients ---- */
 
-static int connection_note(const struct ip_connection *it, void *context)
+static int connection_note(const struct ip_connection *it, void *)
 {
-	(void)context;
 	for (size_t i = 0; i < part.count && json_array_size(part.found) < CONNECTIONS_MAX; i++)
 		if (ip_same(&it->local, &part.addresses[i]))
 			json_array_append_new(
@@ -55,18 +54,16 @@ static int connection_note(const struct ip_connection *it, void *context)
 	return 0;
 }
 
-static void look_work(struct errand *errand)
+static void look_work(struct errand *)
 {
-	(void)errand;
 	part.found = json_array();
 	netlink_connections(connection_note, NULL);
 }
 
-static void told(void *context, const json_t *answer, const struct err *err)
+static void told(void *context, const json_t *, const struct err *err)
 {
 	struct peer *peer = context;
 
-	(void)answer;
 	peer->is_asked = 0;
 	peer->is_told &= !err;
 }
@@ -77,12 +74,11 @@ static void peers_outdate(void)
 		peers[n].is_told = 0;
 }
 
-static void look_done(struct errand *errand)
+static void look_done(struct errand *)
 {
 	struct clusterd *daemon = part.daemon;
 	struct err err;
 
-	(void)errand;
 	if (!json_equal(part.found, part.own))
 		peers_outdate();
 	json_decref(part.own);
@@ -175,16 +171,14 @@ void connections_follow(const struct round *round)
 }
 
 /* A peer that has restarted knows nothing. */
-static void news_take(struct clusterd *daemon, const struct dispatch_news *news)
+static void news_take(struct clusterd *, const struct dispatch_news *news)
 {
-	(void)daemon;
 	if (news->kind == DISPATCH_VIEW)
 		peers_outdate();
 }
 
-static int begin(struct clusterd *daemon, struct err *err)
+static int begin(struct clusterd *daemon, struct err *)
 {
-	(void)err;
 	part.daemon = daemon;
 	return 0;
 }

@@ -127,14 +127,13 @@ static void rivals_recall(struct clusterd *daemon)
 			node_rival(daemon, n, 1);
 }
 
-static void peers_told(void *context, const json_t *answer, const struct err *err)
+static void peers_told(void *context, const json_t *answer, const struct err *)
 {
 	const json_t *peers = json_object_get(answer, "peers");
 	const mono_t now = clock_now();
 	struct clusterd *daemon = context;
 	nodes_t stalled = 0, rivals = 0;
 
-	(void)err;
 	channel.is_asking = 0;
 	for (size_t i = 0; i < json_array_size(peers); i++) {
 		const json_t *peer = json_array_get(peers, i);
@@ -219,9 +218,8 @@ static void status_add(struct clusterd *daemon, json_t *status)
 	}
 }
 
-static int begin(struct clusterd *daemon, struct err *err)
+static int begin(struct clusterd *daemon, struct err *)
 {
-	(void)err;
 	channel.link = (struct rpc_link){ .loop = &daemon->loop, .daemon = &lockd_daemon };
 	return 0;
 }

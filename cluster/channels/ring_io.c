@@ -136,18 +136,16 @@ static int lacks_mark(char path[PATH_MAX])
 }
 
 /* In a worker, for no heartbeat may wait for a flush. If this fails, the next start tries again. */
-static void mark_set(uv_work_t *work)
+static void mark_set(uv_work_t *)
 {
 	char path[PATH_MAX];
 
-	(void)work;
 	if (lacks_mark(path) && file_replace(path, "", 0))
 		daemon_log(DAEMON_WARN, "%s: cannot be written: %s", path, strerror(errno));
 }
 
-static void marked(uv_work_t *work, int status)
+static void marked(uv_work_t *, int)
 {
-	(void)work, (void)status;
 	keys.is_marking = 0;
 }
 
@@ -171,12 +169,11 @@ static void ring_tell(struct clusterd *daemon)
 		       clusterd_name(daemon, daemon->self), keys.ring.keys[0].generation, also);
 }
 
-static void saved(uv_work_t *work, int status)
+static void saved(uv_work_t *work, int)
 {
 	const struct clusterd *daemon = work->data;
 	struct err err = { 0 };
 
-	(void)status;
 	keys.is_saving = 0;
 	if (keys.error) {
 		err_set(&err, RC_INTERNAL, "mend that, and " AGAIN,

@@ -44,21 +44,19 @@ int serial_send(const uint8_t *data, size_t bytes)
 	return 0;
 }
 
-static void closed(uv_handle_t *handle)
+static void closed(uv_handle_t *)
 {
-	(void)handle;
 	tcflush(line.fd, TCOFLUSH); /* or close() waits for it */
 	close(line.fd);
 	line.state = LINE_CLOSED;
 }
 
-static void readable(uv_poll_t *poll, int status, int events)
+static void readable(uv_poll_t *poll, int status, int)
 {
 	struct clusterd *daemon = poll->data;
 	uint8_t data[4096];
 	ssize_t got = read(line.fd, data, sizeof data);
 
-	(void)events;
 	if (status < 0 || got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) {
 		line.state = LINE_CLOSING;
 		uv_close((uv_handle_t *)poll, closed);
@@ -121,12 +119,11 @@ static int line_open(struct clusterd *daemon, const char *path, struct err *err)
 	return 0;
 }
 
-static void tick(struct clusterd *daemon, mono_t now)
+static void tick(struct clusterd *daemon, mono_t)
 {
 	const char *path = daemon->conf->nodes[daemon->self].serial;
 	struct err err = { 0 };
 
-	(void)now;
 	if (path && line.state == LINE_CLOSED)
 		packet_channel_fault(daemon, daemon->conf->heartbeats_count,
 				     line_open(daemon, path, &err) ? &err : NULL);

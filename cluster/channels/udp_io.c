@@ -113,12 +113,11 @@ static int device_of(const struct msghdr *message)
 	return device;
 }
 
-static void readable(uv_poll_t *poll, int status, int events)
+static void readable(uv_poll_t *poll, int status, int)
 {
 	const struct receiver *it = (struct receiver *)poll;
 	struct subnet *subnet = &subnets[it->channel];
 
-	(void)events;
 	if (status < 0) /* libuv has stopped; the read takes the error away */
 		uv_poll_start(poll, UV_READABLE, readable);
 	for (int i = 0; i < READS_IN_A_TURN; i++) {
@@ -287,9 +286,8 @@ int socket_follow(int fd, const char *interface)
 	return setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, interface, (socklen_t)strlen(interface));
 }
 
-static void tick(struct clusterd *daemon, mono_t now)
+static void tick(struct clusterd *daemon, mono_t)
 {
-	(void)now;
 	for (unsigned c = 0; c < daemon->conf->heartbeats_count; c++) {
 		struct err err = { 0 };
 

@@ -125,9 +125,8 @@ int keepers_lack(const char *name)
 	return number_read(name, "report", "state", -2) == -2;
 }
 
-static int is_fatal(const char *path, int error)
+static int is_fatal(const char *, int error)
 {
-	(void)path;
 	return error != ENOENT;
 }
 

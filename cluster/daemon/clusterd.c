@@ -118,11 +118,10 @@ static void restart(void)
 	clusterd.is_outdated = clusterd.is_restarting = 0;
 }
 
-static void signalled(uv_poll_t *handle, int status, int events)
+static void signalled(uv_poll_t *, int, int)
 {
 	struct signalfd_siginfo info;
 
-	(void)handle, (void)status, (void)events;
 	if (read(signals_fd, &info, sizeof info) != sizeof info)
 		return;
 	if (clusterd.is_ending)
@@ -148,9 +147,8 @@ static int file_is_deleted(void)
 	return access(cluster_file_path(path, CLUSTER_FILE_APPLIED), F_OK) && errno == ENOENT;
 }
 
-static void farewell_over(uv_timer_t *timer)
+static void farewell_over(uv_timer_t *)
 {
-	(void)timer;
 	if (clusterd.is_ending && clusterd.state == CLUSTERD_HALTED) {
 		parts_end();
 		memory_text_set(clusterd.memory, "", 0); /* it may hold passwords */
@@ -177,11 +175,10 @@ static void strays_reap(void)
 	seen = info.si_pid;
 }
 
-static void ticked(uv_timer_t *timer)
+static void ticked(uv_timer_t *)
 {
 	mono_t now = clock_now();
 
-	(void)timer;
 	node_settle(&clusterd);
 	notify_alive(now);
 	/* The restart waits. If systemd killed us for that, the heartbeats would end. */
@@ -193,9 +190,8 @@ static void ticked(uv_timer_t *timer)
 }
 
 /* Before the loop sleeps: all that follows from what has happened. */
-static void settle(uv_prepare_t *handle)
+static void settle(uv_prepare_t *)
 {
-	(void)handle;
 	for (node_settle(&clusterd); clusterd.has_changed; node_settle(&clusterd)) {
 		clusterd.has_changed = 0;
 		FOR_EACH_PART (part, changed)

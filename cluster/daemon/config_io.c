@@ -235,11 +235,10 @@ static void write_run(uv_work_t *work)
 			"%s: cannot be written: %s", file->path, strerror(errno));
 }
 
-static void write_done(uv_work_t *work, int status)
+static void write_done(uv_work_t *work, int)
 {
 	struct clusterd *daemon = work->data;
 
-	(void)status;
 	writing.is_queued = 0;
 	if (!writing.err.rc) {
 		memory_text_set(daemon->memory, writing.text, writing.head.bytes);

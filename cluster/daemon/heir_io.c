@@ -44,9 +44,8 @@ int heir_would_start(struct clusterd *daemon, const char *program, void (*ask_ag
 	return has_passed;
 }
 
-static void status_add(struct clusterd *daemon, json_t *status)
+static void status_add(struct clusterd *, json_t *status)
 {
-	(void)daemon;
 	if (told.rc)
 		json_object_set_new(status, "restart_why", clusterd_why(&told));
 }

@@ -408,9 +408,8 @@ static void detach_run(struct clusterd *daemon, struct rpc_call *call)
 
 /* ---- the part ---- */
 
-static int begin(struct clusterd *daemon, struct err *err)
+static int begin(struct clusterd *daemon, struct err *)
 {
-	(void)err;
 	if (daemon->memory->armed_ms)
 		watchdog_meet(daemon); /* lease_prepare() tries again, and tells */
 	lease_look(daemon);

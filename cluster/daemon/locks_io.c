@@ -392,17 +392,14 @@ static void view_tell(struct clusterd *daemon)
 	locks.is_asking = rpc_link_ask(&locks.link, "view", fields, answered, daemon, &err) == 0;
 }
 
-static void heard(void *context, const json_t *event)
+static void heard(void *context, const json_t *)
 {
-	(void)event;
 	locks.is_due = 1;
 	((struct clusterd *)context)->has_changed = 1;
 }
 
-static void link_ended(void *context, const struct err *err)
+static void link_ended(void *, const struct err *)
 {
-	(void)context;
-	(void)err;
 	json_decref(locks.told);
 	json_decref(locks.answer);
 	locks.told = locks.answer = NULL;
@@ -526,9 +523,8 @@ static void event_note(struct clusterd *daemon, const json_t *event)
 			     &err);
 }
 
-static int begin(struct clusterd *daemon, struct err *err)
+static int begin(struct clusterd *daemon, struct err *)
 {
-	(void)err;
 	locks.link = (struct rpc_link){ .loop = &daemon->loop,
 					.daemon = &lockd_daemon,
 					.heard = heard,

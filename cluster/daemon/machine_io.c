@@ -24,11 +24,10 @@ static void note_write(uv_work_t *work)
 		cluster_file_note_name(name, &name_note.failure);
 }
 
-static void noted(uv_work_t *work, int status)
+static void noted(uv_work_t *work, int)
 {
 	const struct note *note = work->data;
 
-	(void)status;
 	notes--;
 	if (note->failure.rc)
 		daemon_log(DAEMON_WARN, "%s; %s", note->failure.text, note->failure.next);
@@ -50,9 +49,8 @@ static int begin(struct clusterd *daemon, struct err *err)
 }
 
 /* A host's name may be wrong, until a view has admitted this node under it. */
-static void tick(struct clusterd *daemon, mono_t now)
+static void tick(struct clusterd *daemon, mono_t)
 {
-	(void)now;
 	if (name[0] || !daemon->lease.is_held)
 		return;
 	snprintf(name, sizeof name, "%s", daemon->conf->nodes[daemon->file.self].name);

@@ -87,11 +87,10 @@ static void channel_tell(struct clusterd *daemon, unsigned node, unsigned number
 		       "%s to %s is %s", channel, name, clusterd_channel_word(state));
 }
 
-static void tick(struct clusterd *daemon, mono_t now)
+static void tick(struct clusterd *daemon, mono_t)
 {
 	const nodes_t nodes = daemon->state == CLUSTERD_HALTED ? 0 : told.held_back;
 
-	(void)now;
 	told.held_back = 0;
 	FOR_EACH_NODE (n, nodes)
 		for (unsigned c = 0; daemon->node.channels[n].incarnation && c < daemon->channels;

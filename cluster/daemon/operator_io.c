@@ -301,11 +301,10 @@ static void confirm_run(struct clusterd *daemon, struct rpc_call *call)
 	clusterd_call_end(&call, NULL, &err);
 }
 
-static void pause_done(void *context, int rc)
+static void pause_done(void *, int rc)
 {
 	struct err err = { 0 };
 
-	(void)context;
 	if (rc)
 		log_failed(rc, &err);
 	pausing.is_put = 0;

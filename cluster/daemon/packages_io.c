@@ -139,9 +139,8 @@ static void tell_run(struct clusterd *daemon, struct rpc_call *call)
 /* The records of starts by hand that were there when clusterd began. */
 static json_t *earlier;
 
-static int begin(struct clusterd *daemon, struct err *err)
+static int begin(struct clusterd *, struct err *err)
 {
-	(void)daemon;
 	earlier = keepers_records(err);
 	return earlier ? 0 : err->rc;
 }

@@ -161,11 +161,10 @@ static void exclusion_answer(struct exclusion *it)
 }
 
 /* An answer may bring a new ask, so each search begins at the head. */
-static void exclusions_settle(struct clusterd *daemon)
+static void exclusions_settle(struct clusterd *)
 {
 	struct exclusion **link = &exclusions;
 
-	(void)daemon;
 	while (*link) {
 		struct exclusion *it = *link;
 

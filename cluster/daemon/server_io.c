@@ -181,9 +181,8 @@ static void woke(void *daemon)
 	node_settle(daemon);
 }
 
-static void subscribe_run(struct clusterd *daemon, struct rpc_call *call)
+static void subscribe_run(struct clusterd *, struct rpc_call *call)
 {
-	(void)daemon;
 	rpc_subscribe(call);
 }
 
@@ -201,9 +200,8 @@ static int begin(struct clusterd *daemon, struct err *err)
 	return rpc_server_open(&daemon->server, &daemon->loop, &service, err);
 }
 
-static void end(struct clusterd *daemon, mono_t deadline)
+static void end(struct clusterd *daemon, mono_t)
 {
-	(void)deadline;
 	rpc_server_users_close(daemon->server);
 }
 

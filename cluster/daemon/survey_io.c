@@ -21,11 +21,10 @@ static struct {
 	json_t *answers[VIEW_SLOTS]; /* to "status"; NULL: none */
 } survey;
 
-static void answered(void *context, const json_t *answer, const struct err *err)
+static void answered(void *context, const json_t *answer, const struct err *)
 {
 	json_t **kept = context;
 
-	(void)err;
 	json_decref(*kept);
 	*kept = json_deep_copy(answer);
 	survey.awaited &= ~node_bit((unsigned)(kept - survey.answers));

@@ -272,9 +272,8 @@ static void put_run(struct clusterd *daemon, struct rpc_call *call)
 
 /* ---- a node without packaged ---- */
 
-static void absence_written(void *daemon, const json_t *answer, const struct err *err)
+static void absence_written(void *daemon, const json_t *, const struct err *err)
 {
-	(void)answer;
 	reader.is_reported = 0;
 	if (!err)
 		clusterd_alarm(daemon, "packaged",

@@ -68,16 +68,14 @@ static void tick(struct clusterd *daemon, mono_t now)
 			question_ask(daemon, n);
 }
 
-static void waive_run(struct clusterd *daemon, struct rpc_call *call)
+static void waive_run(struct clusterd *, struct rpc_call *call)
 {
-	(void)daemon;
 	clusterd_call_pass(call, &lockd,
 			   json_pack("{s:O*}", "names", json_object_get(call->request, "names")));
 }
 
-static int begin(struct clusterd *daemon, struct err *err)
+static int begin(struct clusterd *daemon, struct err *)
 {
-	(void)err;
 	lockd.loop = &daemon->loop;
 	return 0;
 }

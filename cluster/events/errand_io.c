@@ -33,13 +33,11 @@ static void thread_run(void *arg)
 	}
 }
 
-static void news_take(uv_poll_t *news, int status, int events)
+static void news_take(uv_poll_t *news, int, int)
 {
 	struct errands *errands = news->data;
 	eventfd_t count;
 
-	(void)status;
-	(void)events;
 	eventfd_read(errands->news_fd, &count);
 	while (errands->finished != errands->worked) {
 		struct errand *errand = errands->ring[errands->finished++ % ERRANDS_MAX];

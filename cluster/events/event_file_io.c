@@ -68,9 +68,8 @@ static void batch_submit(void)
 }
 
 /* While the disk is slow, the batch grows. */
-static void delay_end(uv_timer_t *timer)
+static void delay_end(uv_timer_t *)
 {
-	(void)timer;
 	if (errands_open(&file.errands) == 0)
 		batch_submit();
 }
@@ -122,11 +121,10 @@ static int file_begin(struct clusterd *daemon, struct err *err)
 	return errands_begin(&file.errands, &daemon->loop, err);
 }
 
-static void file_event(struct clusterd *daemon, const json_t *event)
+static void file_event(struct clusterd *, const json_t *event)
 {
 	const char *kind = member_text(event, "event");
 
-	(void)daemon;
 	json_object_set_new(file.counts, kind, json_integer(member_number(file.counts, kind) + 1));
 	event_file_add(event);
 	/* The machine may be about to end. */
@@ -139,9 +137,8 @@ void events_status_add(json_t *status, json_t *members)
 	json_object_update_new(json_object_get(status, "events"), members);
 }
 
-static void file_status(struct clusterd *daemon, json_t *status)
+static void file_status(struct clusterd *, json_t *status)
 {
-	(void)daemon;
 	json_object_set_new(status, "clock", event_stamp(json_object()));
 	json_object_set_new(status, "events",
 			    json_pack("{s:o, s:I, s:o?}", "counts", json_copy(file.counts),
@@ -155,9 +152,8 @@ static int file_is_writing(void)
 	return file.batch || errands_open(&file.errands);
 }
 
-static void file_end(struct clusterd *daemon, mono_t deadline)
+static void file_end(struct clusterd *, mono_t deadline)
 {
-	(void)daemon;
 	if (file.dropped)
 		daemon_log(DAEMON_WARN, "%s lacks %zu events", file.path, file.dropped);
 	batch_submit();

@@ -127,11 +127,10 @@ static void record_defer(struct rpc_call *call, int rc)
 	rpc_call_fail(call, &err);
 }
 
-static void record_done(void *context, int rc)
+static void record_done(void *, int rc)
 {
 	struct rpc_call *call = relay.call;
 
-	(void)context;
 	relay.is_putting = 0;
 	relay.call = NULL;
 	if (call && rc)
@@ -189,11 +188,10 @@ static void unsent_trim(json_t *unsent, const json_t *object)
 		json_array_remove(unsent, 0);
 }
 
-static void send_done(void *context, const json_t *answer, const struct err *err)
+static void send_done(void *, const json_t *answer, const struct err *err)
 {
 	const size_t due = relay.due, before = json_array_size(relay.unsent);
 
-	(void)context;
 	relay.due = 0;
 	if (!err) {
 		unsent_trim(relay.unsent, answer);
@@ -300,9 +298,8 @@ static int relay_begin(struct clusterd *daemon, struct err *err)
 	return event_file_then(&recall.errand, err);
 }
 
-static void relay_status(struct clusterd *daemon, json_t *status)
+static void relay_status(struct clusterd *, json_t *status)
 {
-	(void)daemon;
 	events_status_add(status, json_pack("{s:I, s:I}", "unsent",
 					    (json_int_t)json_array_size(relay.unsent),
 					    "log_dropped", (json_int_t)relay.dropped));

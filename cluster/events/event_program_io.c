@@ -91,13 +91,12 @@ static void run_done(struct errand *errand)
 	free(run);
 }
 
-static void program_event(struct clusterd *daemon, const json_t *event)
+static void program_event(struct clusterd *, const json_t *event)
 {
 	/* Commands of users must not crowd out the rest. */
 	const unsigned room = member_is(event, "event", "command") ? ERRANDS_MAX / 2 : ERRANDS_MAX;
 	struct run *run;
 
-	(void)daemon;
 	if (!program.path)
 		return;
 	run = errands_open(&program.errands) < room ? calloc(1, sizeof *run) : NULL;
@@ -127,18 +126,16 @@ static int program_begin(struct clusterd *daemon, struct err *err)
 	return rc ? rc : errands_begin(&program.errands, &daemon->loop, err);
 }
 
-static void program_status(struct clusterd *daemon, json_t *status)
+static void program_status(struct clusterd *, json_t *status)
 {
-	(void)daemon;
 	events_status_add(status, json_pack("{s:I, s:I, s:s?}", "program_dropped",
 					    (json_int_t)program.dropped, "program_failures",
 					    (json_int_t)program.failures, "program_why",
 					    program.why.rc ? program.why.text : NULL));
 }
 
-static void program_end(struct clusterd *daemon, mono_t deadline)
+static void program_end(struct clusterd *, mono_t deadline)
 {
-	(void)daemon;
 	errands_await(&program.errands, deadline);
 }
 

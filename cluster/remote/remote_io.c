@@ -316,11 +316,10 @@ static void idle_remove(const struct stream *stream)
 		}
 }
 
-static void incoming_end(struct stream *stream, const struct err *why)
+static void incoming_end(struct stream *stream, const struct err *)
 {
 	struct incoming *incoming = stream_context(stream);
 
-	(void)why;
 	idle_remove(stream);
 	if (incoming) {
 		rpc_relay_end(incoming->peer);
@@ -371,11 +370,10 @@ static void incoming_heard(struct stream *stream, const uint8_t *data, size_t by
 			incoming_answer, stream);
 }
 
-static int key_find(void *context, const char *label, uint8_t key[STREAM_KEY_BYTES])
+static int key_find(void *, const char *label, uint8_t key[STREAM_KEY_BYTES])
 {
 	const struct ring_key *found = key_of(label);
 
-	(void)context;
 	if (!found)
 		return -1;
 	key_derive(found, remote.daemon->self, key);
@@ -383,7 +381,7 @@ static int key_find(void *context, const char *label, uint8_t key[STREAM_KEY_BYT
 }
 
 /* Anybody can hold the port, so that is no reason not to be a node. */
-static void tick(struct clusterd *daemon, mono_t now)
+static void tick(struct clusterd *daemon, mono_t)
 {
 	static const struct stream_service service = {
 		.purpose = STREAM_COMMANDS,
@@ -398,7 +396,6 @@ static void tick(struct clusterd *daemon, mono_t now)
 	unsigned port = conf->port;
 	struct err err = { 0 };
 
-	(void)now;
 	for (struct idle *it = remote.idle, *next; it; it = next) {
 		struct stream *stream = it->stream;
 
@@ -422,9 +419,8 @@ static void tick(struct clusterd *daemon, mono_t now)
 	remote.has_alarmed = err.rc != 0;
 }
 
-static int begin(struct clusterd *daemon, struct err *err)
+static int begin(struct clusterd *daemon, struct err *)
 {
-	(void)err;
 	remote.daemon = daemon;
 	return 0;
 }

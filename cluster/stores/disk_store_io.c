@@ -58,11 +58,10 @@ static void identities_told(void *context, const json_t *answer, const struct er
 	}
 }
 
-static void identities_ask(struct clusterd *daemon, mono_t now)
+static void identities_ask(struct clusterd *daemon, mono_t)
 {
 	struct err err;
 
-	(void)now;
 	if (!daemon->conf->disks_count || disks.is_asking || disks.are_known)
 		return;
 	disks.is_asking = 1;
@@ -70,10 +69,8 @@ static void identities_ask(struct clusterd *daemon, mono_t now)
 		identities_told(daemon, NULL, &err);
 }
 
-static void link_ended(void *context, const struct err *err)
+static void link_ended(void *, const struct err *)
 {
-	(void)context;
-	(void)err;
 	disks.are_known = 0;
 	for (unsigned i = 0; i < disks.daemon->arbiters_count; i++)
 		disks.daemon->arbiters[i].is_in_doubt = 1;
@@ -163,9 +160,8 @@ static int request_begin(struct clusterd *daemon, struct clusterd_arbiter *arbit
 	return 1;
 }
 
-static int begin(struct clusterd *daemon, struct err *err)
+static int begin(struct clusterd *daemon, struct err *)
 {
-	(void)err;
 	disks.daemon = daemon;
 	disks.link = (struct rpc_link){ .loop = &daemon->loop,
 					.daemon = &lockd_daemon,

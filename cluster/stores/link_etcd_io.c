@@ -27,10 +27,8 @@ static void handle_closed(uv_handle_t *handle)
 		free(child);
 }
 
-static void exited(uv_process_t *process, int64_t status, int signal)
+static void exited(uv_process_t *process, int64_t, int)
 {
-	(void)status;
-	(void)signal;
 	uv_close((uv_handle_t *)process, handle_closed);
 }
 
@@ -48,13 +46,12 @@ void etcd_child_end(struct store_link *link)
 static const struct err has_ended = { RC_INTERNAL, "holdfast-etcd has ended",
 				      "see the log of clusterd" };
 
-static void readable(uv_poll_t *poll, int status, int events)
+static void readable(uv_poll_t *poll, int status, int)
 {
 	const struct etcd_child *child = poll->data;
 	uint8_t data[NETSTORE_ANSWER_BYTES_MAX];
 	ssize_t bytes = recv(child->fd, data, sizeof data, 0);
 
-	(void)events;
 	if (bytes > 0 && !status)
 		store_link_heard(child->link, data, (size_t)bytes);
 	else if (status || bytes == 0 || errno != EAGAIN)

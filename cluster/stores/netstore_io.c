@@ -71,16 +71,13 @@ static void file_load(void)
 		}
 }
 
-static void save_run(uv_work_t *work)
+static void save_run(uv_work_t *)
 {
-	(void)work;
 	file.error = file_replace(file.path, (const char *)file.data, sizeof file.data - 1);
 }
 
-static void save_done(uv_work_t *work, int status)
+static void save_done(uv_work_t *, int)
 {
-	(void)work;
-	(void)status;
 	file.is_saving = 0;
 	file.is_due |= file.error != 0;
 }
@@ -285,9 +282,8 @@ static int identity_is_due(struct clusterd *daemon, const struct clusterd_arbite
 	return !arbiter->identity || view_has_unknown(daemon);
 }
 
-static void tick(struct clusterd *daemon, mono_t now)
+static void tick(struct clusterd *daemon, mono_t)
 {
-	(void)now;
 	for (struct netstore *store = stores.all; store < stores.all + STORES_MAX; store++) {
 		struct clusterd_arbiter *arbiter = store->arbiter;
 

@@ -38,9 +38,8 @@ int added_note(const char *package, const char *ip, struct err *err)
 	return 0;
 }
 
-static int is_failure(const char *path, int error)
+static int is_failure(const char *, int error)
 {
-	(void)path;
 	return error != ENOENT;
 }
 

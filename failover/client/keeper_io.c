@@ -486,13 +486,12 @@ static void event_take(const struct inotify_event *event, json_t *changed)
 	}
 }
 
-static void events_read(uv_poll_t *poll, int status, int events)
+static void events_read(uv_poll_t *, int, int)
 {
 	_Alignas(struct inotify_event) char bytes[32768];
 	const ssize_t got = read(watch.fd, bytes, sizeof bytes);
 	json_t *changed = json_object();
 
-	(void)poll, (void)status, (void)events;
 	for (ssize_t at = 0; at < got;) {
 		const struct inotify_event *event = (const void *)(bytes + at);
 

@@ -32,9 +32,8 @@ static void detaching_cancel(void)
 	packaged.has_changed = 1;
 }
 
-static void detaching_gone(struct rpc_call *call)
+static void detaching_gone(struct rpc_call *)
 {
-	(void)call;
 	detaching.call = NULL;
 }
 
@@ -107,9 +106,8 @@ void detach_run(struct rpc_call *call)
 	}
 }
 
-static void undoing_gone(struct rpc_call *call)
+static void undoing_gone(struct rpc_call *)
 {
-	(void)call;
 	detaching.undoing = NULL;
 }
 

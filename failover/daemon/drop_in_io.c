@@ -23,9 +23,8 @@ static void retry(const char *why)
 	drop_ins.again_at = mono_add_ms(clock_now(), RETRY_MS);
 }
 
-static void reloaded(void *context, const struct child_result *result)
+static void reloaded(void *, const struct child_result *result)
 {
-	(void)context;
 	drop_ins.is_reloading = 0;
 	packaged.has_changed = 1;
 	if (result->exit_status == 0)

@@ -88,11 +88,10 @@ static void reading_answer(struct reading *it)
 		rpc_call_ok(call, page_json(it));
 }
 
-static void page_done(uv_work_t *work, int status)
+static void page_done(uv_work_t *work, int)
 {
 	struct reading *it = work->data;
 
-	(void)status;
 	it->is_at_work = 0;
 	it->is_done = 1;
 }

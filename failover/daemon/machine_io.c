@@ -167,9 +167,8 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 
 /* ---- the lease ---- */
 
-static void attach_answered(void *context, const json_t *answer, const struct err *err)
+static void attach_answered(void *, const json_t *answer, const struct err *err)
 {
-	(void)context;
 	if (--lease.asked)
 		return;
 	lease.is_attached = 0;
@@ -209,9 +208,9 @@ void machine_lease_heard(const json_t *progress)
 		lease.stop_by.ns = json_integer_value(stop_by);
 }
 
-static void detach_answered(void *context, const json_t *answer, const struct err *err)
+static void detach_answered(void *, const json_t *answer, const struct err *err)
 {
-	(void)context, (void)answer;
+	(void)answer;
 	lease.may_be_attached |= err != NULL;
 }
 
@@ -451,9 +450,8 @@ static void kill_work(uv_work_t *work)
 	keeper_kill(((const struct local *)work->data)->name);
 }
 
-static void kill_done(uv_work_t *work, int status)
+static void kill_done(uv_work_t *work, int)
 {
-	(void)status;
 	work->data = NULL;
 	packaged.has_changed = 1;
 }

@@ -359,14 +359,13 @@ static void conf_follow(const json_t *facts)
 	reading.lacks_conf = has_failed;
 }
 
-static void page_heard(void *context, const json_t *answer, const struct err *err)
+static void page_heard(void *, const json_t *answer, const struct err *err)
 {
 	static uint8_t page[TABLE_PAGE_BYTES];
 	struct bytes_in in = table_page_in(answer, page);
 	json_t *facts = json_object_get(answer, "facts");
 	struct table_entry entry;
 
-	(void)context;
 	reading.is_asked = packaged.is_current = 0;
 	/* clusterd executes itself anew for each configuration. Before it has a lease, the file on disk is read, and may be another. */
 	if (!err && (!reading.facts || reading.lacks_conf ||

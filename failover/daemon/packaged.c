@@ -64,9 +64,8 @@ void packaged_tell(enum daemon_weight weight, json_t *fields, const char *fmt, .
 						       "text", text, "fields", fields));
 }
 
-static void events_sent(void *context, const json_t *answer, const struct err *err)
+static void events_sent(void *, const json_t *, const struct err *)
 {
-	(void)context, (void)answer, (void)err;
 	events.is_sending = 0;
 }
 
@@ -138,9 +137,8 @@ int is_due(mono_t when)
 	return 0;
 }
 
-static void settle(uv_prepare_t *handle)
+static void settle(uv_prepare_t *)
 {
-	(void)handle;
 	wake_at = MONO_NEVER;
 	mirror_settle();
 	crashes_settle();
@@ -160,16 +158,14 @@ static void timer_fired(struct boot_timer *fired)
 	(void)fired; /* the loop has woken, and settles before it sleeps */
 }
 
-static void heard(void *context, const json_t *object)
+static void heard(void *, const json_t *object)
 {
-	(void)context;
 	machine_lease_heard(object);
 }
 
 /* Not exit(): it would wait for a worker on a disk that hangs. */
-static void signalled(int number)
+static void signalled(int)
 {
-	(void)number;
 	_exit(0);
 }
 

@@ -107,13 +107,12 @@ static int unsaved_mode_set(int is_wanted)
 	return error;
 }
 
-static void work(uv_work_t *request)
+static void work(uv_work_t *)
 {
 	char path[PATH_MAX + 64], old[PACKAGE_TEXT_MAX + 1];
 	const char *name;
 	json_t *text;
 
-	(void)request;
 	spares.error = folder_make(spares.folder, 0700) ? errno : 0;
 	spares.lacks_a_mark = 0;
 	json_object_foreach (spares.texts, name, text) {
@@ -132,11 +131,10 @@ static void work(uv_work_t *request)
 	others_remove();
 }
 
-static void worked(uv_work_t *request, int status)
+static void worked(uv_work_t *, int)
 {
 	char path[PATH_MAX];
 
-	(void)request, (void)status;
 	if (!spares.lacks_a_mark && !spares.is_outdated)
 		rmdir(keeper_path(path, KEEPER_UNSAVED, ""));
 	json_decref(spares.owed);

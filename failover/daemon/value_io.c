@@ -502,12 +502,11 @@ static int subnet_is_in_doubt(const char *name)
 }
 
 /* Without an answer a subnet stays as it was. */
-static void subnets_answered(void *context, const json_t *answer, const struct err *err)
+static void subnets_answered(void *, const json_t *answer, const struct err *err)
 {
 	const json_t *name;
 	size_t i;
 
-	(void)context;
 	json_array_foreach (subnets.asked, i, name) {
 		json_t *was = json_object_get(subnets.up, json_string_value(name));
 		json_t *told = err ? NULL : json_array_get(json_object_get(answer, "up"), i);

@@ -13,9 +13,8 @@
 #include "failover/keeper/keeper.h"
 #include "host/file.h"
 
-static unsigned needs(const struct keeper *keeper, const struct resource *resource)
+static unsigned needs(const struct keeper *, const struct resource *resource)
 {
-	(void)keeper;
 	(void)resource;
 	return PROVEN_ADDRESSES;
 }
@@ -42,27 +41,24 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 	return rc;
 }
 
-static int check(const struct keeper *keeper, const struct resource *resource, struct err *err)
+static int check(const struct keeper *, const struct resource *resource, struct err *err)
 {
-	(void)keeper;
 	return address_check(resource, err);
 }
 
-static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
+static int stop(const struct keeper *, const struct resource *resource, struct err *err)
 {
-	(void)keeper;
 	return address_stop(resource, err);
 }
 
 /* Let a service bind the address before it is there. The setting stays, for other packages may count on it. */
-static int defer(const struct keeper *keeper, const struct resource *resource, struct err *err)
+static int defer(const struct keeper *, const struct resource *resource, struct err *err)
 {
 	const char *path = strchr(resource->name, ':') ? "/proc/sys/net/ipv6/ip_nonlocal_bind"
 						       : "/proc/sys/net/ipv4/ip_nonlocal_bind";
 	char value[4];
 	int fd, rc = 0;
 
-	(void)keeper;
 	if (file_read(path, value, sizeof value) > 0 && value[0] == '1')
 		return 0;
 	fd = open(path, O_WRONLY | O_CLOEXEC);

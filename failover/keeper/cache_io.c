@@ -77,11 +77,10 @@ static int member_take(const char *node, void *taking, struct err *err)
 }
 
 /* A btrfs whose node was lost during a replace mounts only with the target. S5: that must be guarded too. */
-static void target_register(const char *node, void *context)
+static void target_register(const char *node, void *)
 {
 	struct err why;
 
-	(void)context;
 	if (device_is_free(node, &why) == 0 && superblock_btrfs_role(node) == BTRFS_TARGET &&
 	    btrfs_register(node, &why))
 		keeper_say("%s", why.text);

@@ -295,14 +295,12 @@ static int service_start(const struct keeper *keeper, const struct resource *res
 
 /* The caller kills what is left. The children of a dead main process get their time too, for they may have the data.
  * A stop that is made again sends no second signal. */
-static int service_stop(const struct keeper *keeper, const struct resource *resource,
-			struct err *err)
+static int service_stop(const struct keeper *keeper, const struct resource *resource, struct err *)
 {
 	const unsigned item = item_of(keeper, resource);
 	char group[GROUP_NAME_BYTES], path[PATH_MAX];
 	struct stat record = { .st_mode = S_IRUSR };
 
-	(void)err;
 	stat(keeper_path(path, keeper->package->name, keeper_numbered("process", item)), &record);
 	group_derive(keeper->group, item, 1, group);
 	if (!(record.st_mode & PROCESS_GOT_TERM))

@@ -551,9 +551,8 @@ static int is_in_use(const struct volume *it, const void *choice)
 	return !neighbours_look(it, "holders", choice, NULL) && mapping_may_be_open(it->name);
 }
 
-static int volume_remove(const struct volume *it, const void *context)
+static int volume_remove(const struct volume *it, const void *)
 {
-	(void)context;
 	return mapping_remove(it->name);
 }
 

@@ -500,11 +500,10 @@ static void run_timer_fired(struct boot_timer *timer)
 	run_event(run, (struct fencer_event){ .kind = FENCER_EVENT_TICK, .now = clock_now() });
 }
 
-static void run_signalled(uv_signal_t *handle, int number)
+static void run_signalled(uv_signal_t *handle, int)
 {
 	struct run *run = handle->data;
 
-	(void)number;
 	if (run->closing || fencer_core_finished(run->core))
 		return; /* everything is decided: nothing to cancel */
 	run->report->cancelled = 1;

@@ -216,14 +216,13 @@ static void op_close(struct fence_ctx *ctx)
 	free(agent);
 }
 
-static int op_power_get(struct fence_ctx *ctx, const char *plug, enum power_state *state)
+static int op_power_get(struct fence_ctx *ctx, const char *, enum power_state *state)
 {
 	struct ipmi_agent *agent = fence_data(ctx);
 	struct ipmi_chassis chassis;
 	struct ipmi_reply reply;
 	int rc;
 
-	(void)plug;
 	rc = ipmi_conn_command(agent->conn, IPMI_NETFN_CHASSIS, IPMI_CMD_CHASSIS_STATUS, NULL, 0, 0,
 			       &reply);
 	if (rc)
@@ -255,9 +254,8 @@ static int chassis_control(struct fence_ctx *ctx, enum ipmi_chassis_control cont
 	return reply.code ? ipmi_conn_refused(agent->conn, what, reply.code) : 0;
 }
 
-static int op_power_set(struct fence_ctx *ctx, const char *plug, enum power_state state)
+static int op_power_set(struct fence_ctx *ctx, const char *, enum power_state state)
 {
-	(void)plug;
 	if (state == POWER_ON)
 		return chassis_control(ctx, IPMI_CHASSIS_UP, "power on", 0);
 	return chassis_control(ctx, IPMI_CHASSIS_DOWN, "power off", 0);
@@ -277,15 +275,14 @@ static int op_cycle(struct fence_ctx *ctx, const char *plug)
 	return chassis_control(ctx, IPMI_CHASSIS_CYCLE, "power cycle", 1);
 }
 
-static int op_diag(struct fence_ctx *ctx, const char *plug)
+static int op_diag(struct fence_ctx *ctx, const char *)
 {
-	(void)plug;
 	return chassis_control(ctx, IPMI_CHASSIS_DIAG, "diagnostic interrupt", 1);
 }
 
 /* The login asked for the level of privlvl and the BMC granted it; what the session really has
  * is another question, and some answer it. */
-static int op_privilege(struct fence_ctx *ctx, const char *plug)
+static int op_privilege(struct fence_ctx *ctx, const char *)
 {
 	struct ipmi_agent *agent = fence_data(ctx);
 	const uint8_t current = 0;
@@ -293,7 +290,6 @@ static int op_privilege(struct fence_ctx *ctx, const char *plug)
 	int privilege = agent->login.privilege;
 	int rc;
 
-	(void)plug;
 	if (privilege >= PRIVILEGE_OPERATOR) {
 		rc = ipmi_conn_command(agent->conn, IPMI_NETFN_APP, IPMI_CMD_SESSION_INFO, &current,
 				       1, 0, &reply);

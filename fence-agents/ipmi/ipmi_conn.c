@@ -227,12 +227,10 @@ static int watch_add(os_handler_t *os, int fd, os_data_ready_t ready, void *data
 static void log_line(os_handler_t *os, const char *format, enum ipmi_log_type_e type, va_list ap)
 	__attribute__((format(printf, 2, 0)));
 
-static void log_line(os_handler_t *os, const char *format, enum ipmi_log_type_e type, va_list ap)
+static void log_line(os_handler_t *, const char *format, enum ipmi_log_type_e, va_list ap)
 {
 	char line[256];
 
-	(void)os;
-	(void)type;
 	if (!active)
 		return;
 	vsnprintf(line, sizeof line, format, ap);
@@ -268,12 +266,10 @@ static void loop_turn(int64_t wait_ms)
 
 /* ---- one attempt ---- */
 
-static void connection_changed(ipmi_con_t *lan, int error, unsigned port, int any_up, void *data)
+static void connection_changed(ipmi_con_t *, int error, unsigned, int any_up, void *data)
 {
 	struct attempt *attempt = data;
 
-	(void)lan;
-	(void)port;
 	if (attempt->state == ATTEMPT_TRYING && error) {
 		attempt->state = ATTEMPT_FAILED;
 		ipmi_evidence_read(&attempt->evidence, error, attempt->conn->answering,
@@ -514,11 +510,10 @@ int ipmi_conn_open(struct fence_ctx *ctx, const struct ipmi_login *login, struct
 
 /* ---- commands ---- */
 
-static int command_answered(ipmi_con_t *lan, ipmi_msgi_t *item)
+static int command_answered(ipmi_con_t *, ipmi_msgi_t *item)
 {
 	struct ipmi_conn *conn = active;
 
-	(void)lan;
 	if (conn && (uintptr_t)item->data1 == conn->command_number && !conn->answered &&
 	    item->msg.data_len >= 1) {
 		conn->reply.code = item->msg.data[0];

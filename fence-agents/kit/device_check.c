@@ -142,11 +142,10 @@ struct counting {
 	int more;
 };
 
-static void count_take(void *arg, size_t column, const struct snmp_var *var)
+static void count_take(void *arg, size_t, const struct snmp_var *var)
 {
 	struct counting *counting = arg;
 
-	(void)column;
 	if (!counting->more)
 		return;
 	if (var->kind == SNMP_ABSENT || !oid_is_below(&var->oid, &counting->prefix) ||

@@ -289,13 +289,12 @@ static int lun_power_set(struct fence_ctx *ctx, const char *plug, enum power_sta
 }
 
 /* Could this node eject another? */
-static int lun_privilege(struct fence_ctx *ctx, const char *plug)
+static int lun_privilege(struct fence_ctx *ctx, const char *)
 {
 	struct lun *lun = fence_data(ctx);
 	uint64_t unread;
 	int rc = 0;
 
-	(void)plug;
 	if (!lun->has_state)
 		rc = lun_node_open(ctx);
 	if (rc)

@@ -197,9 +197,8 @@ static int meatware_open(struct fence_ctx *ctx)
 }
 
 /* Nobody waits any more for what is not answered yet. */
-static void meatware_close(struct fence_ctx *ctx)
+static void meatware_close(struct fence_ctx *)
 {
-	(void)ctx;
 	if (meat.store.fd < 0)
 		return;
 	for (struct ask *ask = meat.asks; ask; ask = ask->next) {
@@ -211,12 +210,11 @@ static void meatware_close(struct fence_ctx *ctx)
 	meat_store_close(&meat.store);
 }
 
-static int meatware_list(struct fence_ctx *ctx, fence_list_cb cb, void *arg)
+static int meatware_list(struct fence_ctx *, fence_list_cb cb, void *arg)
 {
 	const char *name = meat.hosts_memory ? hostlist_first(&meat.hosts) : NULL;
 	int rc = 0;
 
-	(void)ctx;
 	for (; rc == 0 && name; name = hostlist_next(&meat.hosts, name))
 		rc = cb(arg, name, "", POWER_UNKNOWN);
 	return rc;

@@ -42,12 +42,11 @@ static struct session *session_of(struct transport *t)
 
 /* ---- the library ---- */
 
-static int log_pass(int major, int minor, void *message, void *ctx)
+static int log_pass(int, int, void *message, void *ctx)
 {
 	const struct snmp_log_message *line = message;
 	size_t length = strcspn(line->msg, "\n");
 
-	(void)major, (void)minor;
 	fence_debug(ctx, "net-snmp: %.*s", (int)length, line->msg);
 	return 0;
 }

@@ -95,9 +95,8 @@ static int list_take(void *arg, const char *plug, const char *alias, enum power_
 	return 0;
 }
 
-static int list_once(struct fence_ctx *ctx, const void *unused)
+static int list_once(struct fence_ctx *ctx, const void *)
 {
-	(void)unused;
 	agent_plugs_clear(ctx);
 	agent_step_begin(ctx, "listing the plugs", "shell_timeout");
 	return agent_step_end(ctx, ctx->agent->list(ctx, list_take, ctx));
@@ -120,10 +119,8 @@ static int run_list(struct fence_ctx *ctx, int with_state)
 	return rc;
 }
 
-static int session_is_enough(struct fence_ctx *ctx, const void *unused)
+static int session_is_enough(struct fence_ctx *, const void *)
 {
-	(void)ctx;
-	(void)unused;
 	return 0;
 }
 
@@ -140,11 +137,10 @@ static int run_monitor(struct fence_ctx *ctx)
 	return rc ? rc : agent_power_run(ctx, POWER_OP_STATUS);
 }
 
-static int privilege_once(struct fence_ctx *ctx, const void *unused)
+static int privilege_once(struct fence_ctx *ctx, const void *)
 {
 	enum power_permission found = PERMISSION_GIVEN;
 
-	(void)unused;
 	for (size_t i = 0; i < ctx->plugs_count; i++) {
 		int rc;
 

@@ -51,12 +51,11 @@ static void write_all(int fd, const char *text)
 	}
 }
 
-static void on_alarm(int signal_number)
+static void on_alarm(int)
 {
 	const struct guard_text *text;
 	enum guard_reason reason = guard_ctx->cancelled ? GUARD_CANCELLED : GUARD_TIMEOUT;
 
-	(void)signal_number;
 	if (guard_current < 0)
 		_exit(1);
 	text = &guard_texts[guard_current];
@@ -74,9 +73,8 @@ static void timer_start(int64_t ms)
 		timer_settime(guard_timer, 0, &when, NULL);
 }
 
-static void on_cancel(int signal_number)
+static void on_cancel(int)
 {
-	(void)signal_number;
 	guard_ctx->cancelled = 1;
 	timer_start(GUARD_GRACE_MS);
 }

@@ -103,9 +103,8 @@ static void field_take(const struct snmp_var *var, uint32_t field, struct profil
 							  &reading->status.number);
 }
 
-static void take_first(void *arg, size_t column, const struct snmp_var *var)
+static void take_first(void *arg, size_t, const struct snmp_var *var)
 {
-	(void)column;
 	*(struct snmp_var *)arg = *var;
 }
 
@@ -164,12 +163,11 @@ struct live_walk {
 	struct profile_value *live;
 };
 
-static void live_take(void *arg, size_t column, const struct snmp_var *var)
+static void live_take(void *arg, size_t, const struct snmp_var *var)
 {
 	struct live_walk *w = arg;
 	int64_t number;
 
-	(void)column;
 	if (w->ended)
 		return;
 	if (var->kind == SNMP_ABSENT || !oid_is_below(&var->oid, &w->prefix)) {

@@ -56,11 +56,10 @@ static void row_read(const struct row *row, struct snmp_var *var)
 	snmprec_line_read(row->line, row->length, var, &problem);
 }
 
-static int walk_get(struct transport *t, struct snmp_var *vars, size_t count, struct err *err)
+static int walk_get(struct transport *t, struct snmp_var *vars, size_t count, struct err *)
 {
 	const struct walk *walk = walk_of(t);
 
-	(void)err;
 	for (size_t i = 0; i < count; i++) {
 		size_t at = row_seek(walk, &vars[i].oid);
 
@@ -72,20 +71,18 @@ static int walk_get(struct transport *t, struct snmp_var *vars, size_t count, st
 	return 0;
 }
 
-static int walk_set(struct transport *t, const struct snmp_var *var, enum transport_write how,
+static int walk_set(struct transport *, const struct snmp_var *, enum transport_write,
 		    struct err *err)
 {
-	(void)t, (void)var, (void)how;
 	return err_set(err, RC_UNSUPPORTED, NULL, "a recorded walk cannot be switched");
 }
 
 static int walk_next(struct transport *t, const struct oid *from, size_t count, unsigned rows,
-		     transport_take take, void *arg, struct err *err)
+		     transport_take take, void *arg, struct err *)
 {
 	const struct walk *walk = walk_of(t);
 	struct snmp_var var;
 
-	(void)err;
 	for (size_t i = 0; i < count; i++) {
 		size_t at = row_seek(walk, &from[i]);
 

@@ -199,13 +199,11 @@ static int is_worker_over(struct path *path)
 	return is_over;
 }
 
-static void news_polled(uv_poll_t *news, int status, int events)
+static void news_polled(uv_poll_t *news, int, int)
 {
 	struct disk *disk = news->data;
 	eventfd_t count;
 
-	(void)status;
-	(void)events;
 	eventfd_read(disk->path->news_fd, &count);
 	if (!disk->is_closed)
 		disk_turn(disk);

@@ -222,7 +222,7 @@ static void opening_fail(struct disk_opening *opening, const struct err *err)
 	opened(NULL, err, context);
 }
 
-static void opening_polled(uv_poll_t *poll, int status, int events)
+static void opening_polled(uv_poll_t *poll, int, int)
 {
 	struct disk_opening *opening = poll->data;
 	struct path *path = opening->path;
@@ -231,8 +231,6 @@ static void opening_polled(uv_poll_t *poll, int status, int events)
 	void *context = disk->context;
 	struct err err;
 
-	(void)status;
-	(void)events;
 	pthread_mutex_lock(&path->lock);
 	err = path->open_err;
 	err.rc = path->open_rc;

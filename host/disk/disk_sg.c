@@ -133,14 +133,13 @@ static void answer_take(struct disk_sg *sg, const struct scsi_command *command, 
 								     : command->bytes;
 }
 
-void disk_sg_transport(void *device, const struct scsi_command *command, mono_t until,
+void disk_sg_transport(void *device, const struct scsi_command *command, mono_t,
 		       struct disk_result *result)
 {
 	struct disk_sg *sg = device;
 	char text[128];
 	int os, host, rc;
 
-	(void)until;
 	clear_scsi_pt_obj(sg->pt);
 	memset(result->sense, 0, sizeof result->sense);
 	set_scsi_pt_cdb(sg->pt, command->cdb, command->cdb_bytes);

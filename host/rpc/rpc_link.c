@@ -63,14 +63,13 @@ static void object_take(struct rpc_link *link, const json_t *object)
 	question.done(question.context, object, rpc_answer_judge(object, &err) ? &err : NULL);
 }
 
-static void readable(uv_poll_t *poll, int status, int events)
+static void readable(uv_poll_t *poll, int status, int)
 {
 	struct rpc_link *link = poll->data;
 	json_t *object;
 	struct err err;
 	int rc;
 
-	(void)events;
 	while ((rc = rpc_client_next(link->client, (mono_t){ 0 }, &object, &err)) == 0) {
 		object_take(link, object);
 		json_decref(object);

@@ -400,11 +400,10 @@ static void turn_ask(struct rpc_server *server)
 		uv_timer_start(&server->turn, turn_come, 1, 0);
 }
 
-static void line_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+static void line_room(uv_handle_t *handle, size_t, uv_buf_t *buffer)
 {
 	struct rpc_peer *peer = handle->data;
 
-	(void)suggested;
 	if (peer->length == peer->capacity) {
 		size_t capacity = peer->capacity ? 2 * peer->capacity : LINE_FIRST_BYTES;
 		char *line = realloc(peer->line, capacity);
@@ -417,11 +416,10 @@ static void line_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 	*buffer = uv_buf_init(peer->line + peer->length, (unsigned)(peer->capacity - peer->length));
 }
 
-static void bytes_came(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
+static void bytes_came(uv_stream_t *stream, ssize_t count, const uv_buf_t *)
 {
 	struct rpc_peer *peer = stream->data;
 
-	(void)buffer;
 	if (count < 0) {
 		peer_close(peer);
 		return;

@@ -123,12 +123,10 @@ const struct err *rpc_users_why(const struct rpc_users *users)
 	return &users->why;
 }
 
-static void polled(uv_poll_t *poll, int status, int events)
+static void polled(uv_poll_t *poll, int, int)
 {
 	const struct rpc_users *users = poll->data;
 
-	(void)status;
-	(void)events;
 	uv_poll_stop(poll);
 	users->knocked(users->context);
 }

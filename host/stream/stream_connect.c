@@ -85,13 +85,12 @@ static void welcome_take(struct stream_connection *connection)
 		proof_send(connection, &welcome);
 }
 
-static void readable(uv_poll_t *poll, int status, int events)
+static void readable(uv_poll_t *poll, int status, int)
 {
 	struct stream_connection *connection = poll->data;
 	int got = stream_connection_read(connection, connection->greeting,
 					 &connection->greeting_bytes, STREAM_GREETING_BYTES);
 
-	(void)events;
 	if (got > 0)
 		welcome_take(connection);
 	else if (got < 0 || status)
@@ -99,14 +98,12 @@ static void readable(uv_poll_t *poll, int status, int events)
 }
 
 /* Also when it has failed: sending then tells why. */
-static void connected(uv_poll_t *poll, int status, int events)
+static void connected(uv_poll_t *poll, int, int)
 {
 	struct stream_connection *connection = poll->data;
 	const struct stream *stream = connection->owner;
 	struct stream_greeting hello = { .kind = STREAM_HELLO, .timeout_ms = stream->timeout_ms };
 
-	(void)status;
-	(void)events;
 	memcpy(hello.label, stream->label, sizeof hello.label);
 	crypto_kx_keypair(hello.public_key, connection->secret_key);
 	if (stream_connection_greet(connection, stream->service, &hello, stream->key)) {

@@ -107,7 +107,7 @@ static int proof_take(struct stream_connection *guest)
 	return 0;
 }
 
-static void guest_readable(uv_poll_t *poll, int status, int events)
+static void guest_readable(uv_poll_t *poll, int status, int)
 {
 	struct stream_connection *guest = poll->data;
 	struct stream_listener *listener = guest->owner;
@@ -115,7 +115,6 @@ static void guest_readable(uv_poll_t *poll, int status, int events)
 			: stream_connection_read(guest, guest->greeting, &guest->greeting_bytes,
 						 STREAM_GREETING_BYTES);
 
-	(void)events;
 	if (rc > 0)
 		rc = guest->has_hello ? proof_take(guest) : hello_take(guest);
 	if (rc < 0)

@@ -41,12 +41,11 @@ int lockd_command_runs(const char *lock)
 }
 
 /* A lockd holds the group of each command that it knows. */
-static void ended_remove(const char *group, void *context)
+static void ended_remove(const char *group, void *)
 {
 	json_t *note = note_read(group);
 	const int held = note && !json_object_get(note, "devices") ? group_hold(group) : -1;
 
-	(void)context;
 	json_decref(note);
 	if (held < 0)
 		return;

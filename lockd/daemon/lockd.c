@@ -57,7 +57,7 @@ static int fail(const struct err *err)
 
 /* A thread that waits for a disk keeps the process. Neither systemd nor the lock of the slot lets the next lockd start
  * beside it, and its write may still land (S7). So this one serves until no thread waits. */
-static void restart_try(uv_timer_t *timer)
+static void restart_try(uv_timer_t *)
 {
 	static unsigned tries;
 	/* The next one could not start, and so not end the commands in place of a reset. */
@@ -65,7 +65,6 @@ static void restart_try(uv_timer_t *timer)
 			      !lockd_disks_work(&lockd);
 	const int has_heir = lockd_cluster_heir_would_start(&lockd);
 
-	(void)timer;
 	if (!has_heir || is_needed || disk_any_waits() || lockd_state_drain(&lockd)) {
 		if (++tries == RESTART_TRIES_A_SECOND && has_heir)
 			daemon_log(DAEMON_WARN,
@@ -79,9 +78,8 @@ static void restart_try(uv_timer_t *timer)
 	_exit(0);
 }
 
-static void signalled(uv_signal_t *handle, int number)
+static void signalled(uv_signal_t *, int number)
 {
-	(void)handle;
 	if (number == SIGUSR1) {
 		daemon_log(DAEMON_INFO, "ends for a restart; the commands of its locks run on");
 		restart_try(&restart);

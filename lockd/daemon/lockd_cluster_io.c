@@ -234,9 +234,8 @@ static void file_take(struct lockd *lockd)
 		free(next);
 }
 
-static void file_look(struct lockd *lockd, mono_t now, mono_t until)
+static void file_look(struct lockd *lockd, mono_t now, mono_t)
 {
-	(void)until;
 	if (!applied || lockd->is_stopping || lockd->is_dying)
 		return;
 	if (cluster_file_has_changed(&seen) || is_disputed) {

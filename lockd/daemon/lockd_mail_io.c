@@ -336,11 +336,10 @@ static void mail_noted(struct lockd *lockd, const struct hb_note *note)
 	}
 }
 
-static void mail_lease(struct lockd *lockd, mono_t now, mono_t until)
+static void mail_lease(struct lockd *lockd, mono_t now, mono_t)
 {
 	struct wait *wait, *next;
 
-	(void)until;
 	for (wait = mail_of(lockd)->waits; wait; wait = next) {
 		next = wait->next;
 		if (!mono_reached(now, wait->deadline))
@@ -481,11 +480,10 @@ static void withdraw_run(struct rpc_call *call)
 
 /* ---- start and end ---- */
 
-static int mail_begin(struct lockd *lockd, struct err *err)
+static int mail_begin(struct lockd *lockd, struct err *)
 {
 	struct mail *mail = calloc(1, sizeof *mail);
 
-	(void)err;
 	if (!mail)
 		abort();
 	mail->next_request = 1;

@@ -154,10 +154,8 @@ static void power_off(struct rpc_call *call)
 	rpc_call_ok(call, NULL);
 }
 
-static void verdicts_log(struct lockd *lockd, mono_t now, mono_t until)
+static void verdicts_log(struct lockd *lockd, mono_t, mono_t)
 {
-	(void)now;
-	(void)until;
 	for (uint16_t node = 1; node <= lockd->super.nodes_max; node++) {
 		struct entry *entry = &entries(lockd)[node - 1];
 		enum off_verdict verdict = verdict_of(lockd, node);

@@ -21,24 +21,21 @@ static struct {
 	struct err err;
 } hand;
 
-static int term_ask(void *context, uint64_t token)
+static int term_ask(void *, uint64_t token)
 {
-	(void)context;
 	hand.term_token = token;
 	return 0;
 }
 
-static void told(void *context, const struct guard_action *action)
+static void told(void *, const struct guard_action *action)
 {
-	(void)context;
 	hand.is_told = 1;
 	if (action->kind != GUARD_ACTION_TAKEN && action->kind != GUARD_ACTION_RELEASED)
 		guard_action_explain(hand.guard, action, &hand.err);
 }
 
-static int has_term(const void *context)
+static int has_term(const void *)
 {
-	(void)context;
 	return 1;
 }
 

@@ -138,7 +138,7 @@ static void answer_take(struct guard_multipathd *map, const char *answer)
 	}
 }
 
-static void socket_readable(uv_poll_t *poll, int status, int events)
+static void socket_readable(uv_poll_t *poll, int status, int)
 {
 	struct guard_multipathd *map = poll->data;
 	struct attempt *attempt = map->attempt;
@@ -146,7 +146,6 @@ static void socket_readable(uv_poll_t *poll, int status, int events)
 	const ssize_t got = recv(attempt->fd, (char *)answer + attempt->received_bytes,
 				 sizeof *answer - attempt->received_bytes, 0);
 
-	(void)events;
 	if (status == 0 && got < 0 && errno == EAGAIN)
 		return;
 	if (status < 0 || got <= 0) {

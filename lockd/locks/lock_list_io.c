@@ -90,12 +90,11 @@ static void list_answer(struct lock_list *list, uint32_t slots)
 	rpc_call_ok(call, fields);
 }
 
-static void slot_read(uint64_t token, const struct lock_slot_answer *answer, void *context)
+static void slot_read(uint64_t, const struct lock_slot_answer *answer, void *context)
 {
 	struct lock_list *list = context;
 	uint32_t slots = list->locks->core.config.slots;
 
-	(void)token;
 	if (answer->rc)
 		list->unread++;
 	else if (answer->told)

@@ -98,8 +98,7 @@ static uint64_t terms_over(const struct slot *slot, enum paxos_why why)
 	return known ? known - 1 : 0;
 }
 
-static void paxos_done(const struct paxos_answer *said, const struct paxos_io_cost *cost,
-		       void *context)
+static void paxos_done(const struct paxos_answer *said, const struct paxos_io_cost *, void *context)
 {
 	struct slot *slot = context;
 	struct lock_slot_answer answer = { .outcome = said->outcome };
@@ -107,7 +106,6 @@ static void paxos_done(const struct paxos_answer *said, const struct paxos_io_co
 	char what[32];
 	struct err err;
 
-	(void)cost;
 	slot->is_used |= slot->queue->is_claim || said->outcome != PAXOS_NOTHING;
 	snprintf(what, sizeof what, "lock slot %u", slot->number);
 	switch (said->outcome) {

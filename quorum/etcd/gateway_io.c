@@ -30,10 +30,9 @@ static struct {
 	size_t body_bytes;
 } gateway;
 
-static size_t body_take(char *data, size_t size, size_t count, void *context)
+static size_t body_take(char *data, size_t size, size_t count, void *)
 {
 	(void)size; /* always 1 */
-	(void)context;
 	if (count > sizeof gateway.body - gateway.body_bytes)
 		return 0;
 	memcpy(gateway.body + gateway.body_bytes, data, count);

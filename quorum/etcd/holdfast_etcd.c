@@ -137,9 +137,8 @@ static void request_serve(const struct netstore_request *request, struct netstor
 }
 
 /* This process ends with its parent, also in the middle of a request. */
-static void *parent_watch(void *context)
+static void *parent_watch(void *)
 {
-	(void)context;
 	while (poll(&(struct pollfd){ .fd = STDIN_FILENO }, 1, -1) < 0)
 		;
 	_exit(0);

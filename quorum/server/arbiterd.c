@@ -141,9 +141,8 @@ static int adopt(struct err *err)
 }
 
 /* No answer is ahead of the disk, so there is nothing to finish. */
-static void stop(int signal)
+static void stop(int)
 {
-	(void)signal;
 	_exit(0);
 }
 

@@ -109,17 +109,15 @@ static void client_opened(struct stream *client)
 	stream_context_set(client, cluster);
 }
 
-static void client_ended(struct stream *client, const struct err *err)
+static void client_ended(struct stream *client, const struct err *)
 {
-	(void)err;
 	client_drop(client);
 }
 
-static int key_find(void *context, const char *label, uint8_t key[STREAM_KEY_BYTES])
+static int key_find(void *, const char *label, uint8_t key[STREAM_KEY_BYTES])
 {
 	const struct served *cluster = served_find(label);
 
-	(void)context;
 	if (!cluster || cluster->state != SERVED_UP)
 		return -1;
 	memcpy(key, cluster->access, STREAM_KEY_BYTES);

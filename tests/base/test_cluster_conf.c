@@ -39,9 +39,8 @@ static void bad(const char *text, const char *beginning)
 		fail_msg("\"%s; %s\", and not \"%s\"", err.text, err.next, beginning);
 }
 
-static void times_have_units_and_profiles(void **state)
+static void times_have_units_and_profiles(void **)
 {
-	(void)state;
 	good(TWO
 	     "STOP_TIMEOUT 1.5s\nIO_DRAIN_TIME 0\nAUTO_START_TIMEOUT 10min\nTIMING_PROFILE fast\n"
 	     "NETWORK_POLLING_INTERVAL 3000000\nFENCE_TIMEOUT 7\nPOWER_ON_AFTER_FENCE NO\n");
@@ -57,9 +56,8 @@ static void times_have_units_and_profiles(void **state)
 	bad(TWO "STOP_TIMEOUT 99999999999min\n", "f:7: STOP_TIMEOUT: not a time");
 }
 
-static void nodes_get_numbers_and_disks(void **state)
+static void nodes_get_numbers_and_disks(void **)
 {
-	(void)state;
 	good(TWO "NODE_ID 1\nCLUSTER_LOCK_LUN /own\n" C "NODE_ID 16\n");
 	assert_int_equal(conf.node_set, 0x8003);
 	assert_int_equal(cluster_conf_node(&conf, "a"), 2);
@@ -68,9 +66,8 @@ static void nodes_get_numbers_and_disks(void **state)
 	assert_int_equal(conf.arbiters_count, 1);
 }
 
-static void capacities_are_shared_by_name(void **state)
+static void capacities_are_shared_by_name(void **)
 {
-	(void)state;
 	good(TWO
 	     "CAPACITY_NAME memory\nCAPACITY_VALUE 1.5\n" C
 	     "CAPACITY_NAME package_limit\nCAPACITY_VALUE 0\n"
@@ -91,7 +88,7 @@ static void capacities_are_shared_by_name(void **state)
 	    "f:11: more than 4");
 }
 
-static void each_rule_names_line_and_remedy(void **state)
+static void each_rule_names_line_and_remedy(void **)
 {
 	static const char *const cases[][2] = {
 		{ A, "f:1: the cluster has no name" },
@@ -130,7 +127,6 @@ static void each_rule_names_line_and_remedy(void **state)
 		{ TWO "USER_NAME u\n", "f:7: this user has no role" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
 		bad(cases[i][0], cases[i][1]);
 }
@@ -144,7 +140,7 @@ static const char *flaw_of_etcd(const char *urls)
 	return conf.flaw.text;
 }
 
-static void later_rules_leave_a_file_readable(void **state)
+static void later_rules_leave_a_file_readable(void **)
 {
 	static const char *const exposed[] = {
 		"http://10.0.0.9:2379",	     "http://localhost",	"http://127.0.0.1.evil",
@@ -154,7 +150,6 @@ static void later_rules_leave_a_file_readable(void **state)
 		"http://127.0.0.1,http://h",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof exposed / sizeof *exposed; i++)
 		if (!strstr(flaw_of_etcd(exposed[i]), "f:2: ETCD_URL: "))
 			fail_msg("%s passes", exposed[i]);
@@ -164,9 +159,8 @@ static void later_rules_leave_a_file_readable(void **state)
 	assert_non_null(strstr(conf.flaw.text, "f:3: a guarded disk needs a lock disk"));
 }
 
-static void no_fencing_no_start(void **state)
+static void no_fencing_no_start(void **)
 {
-	(void)state;
 	bad(TWO "WATCHDOG_TIMEOUT none\nFENCE_LEVEL 1 d\n", "f:3: nothing can fence a (S9)");
 	bad(TWO "NO_QUORUM_POLICY freeze\n", "f:3: nothing can fence a (S9)");
 	bad(TWO "WATCHDOG_PROOF no\n", "f:3: nothing can fence a (S9)");
@@ -190,9 +184,8 @@ static void sides_compare(const struct view *view)
 }
 
 /* Four nodes with 0 to 3 votes each. */
-static void the_forecast_agrees_with_the_weights_of_a_view(void **state)
+static void the_forecast_agrees_with_the_weights_of_a_view(void **)
 {
-	(void)state;
 	good(TWO);
 	for (unsigned votes = 1; votes < 256; votes++) {
 		struct view view = { .members = 15, .replicas = 15 };
@@ -208,14 +201,13 @@ static void the_forecast_agrees_with_the_weights_of_a_view(void **state)
 	}
 }
 
-static void the_chain_adds_up(void **state)
+static void the_chain_adds_up(void **)
 {
 	struct forecast_failure failure = {
 		.members = 3, .side = 1, .arbiters = 1, .coordinator = 2, .watchdog_ms = 3000
 	};
 	struct forecast it;
 
-	(void)state;
 	good(TWO "FENCE_LEVEL 1 d\nCLOCK_DRIFT_PPM 0\n");
 	forecast_make(&it, &conf, &failure);
 	assert_false(it.proofs[FORECAST_RESERVATION].is_possible);

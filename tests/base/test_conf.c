@@ -53,7 +53,7 @@ static void assert_reads(const char *data, const char *wanted)
 	assert_string_equal(out, wanted);
 }
 
-static void test_words(void **state)
+static void test_words(void **)
 {
 	static const struct {
 		const char *data, *wanted;
@@ -81,7 +81,6 @@ static void test_words(void **state)
 		{ "A b\n\n# x\n B c\n", "1: A@1 [b]@3 end@4\n4: B@2 [c]@4 end@5\n" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
 		assert_reads(cases[i].data, cases[i].wanted);
 }
@@ -90,7 +89,7 @@ static void test_words(void **state)
 	": this is not a name, expected a NAME in capitals (A-Z, 0-9, _), a blank, then its "      \
 	"value\n"
 
-static void test_faults(void **state)
+static void test_faults(void **)
 {
 	static const struct {
 		const char *data, *wanted;
@@ -130,29 +129,26 @@ static void test_faults(void **state)
 		  "1:5: \\x1b: control character, expected printable text, blanks and tabs\n" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
 		assert_reads(cases[i].data, cases[i].wanted);
 }
 
-static void test_nul_byte(void **state)
+static void test_nul_byte(void **)
 {
 	char out[256];
 
-	(void)state;
 	render("A b\nC d\0e\n", 10, out, sizeof out);
 	assert_string_equal(out,
 			    "1: A@1 [b]@3 end@4\n2:4: \\x00: NUL byte, expected a text file\n");
 }
 
 /* A reader goes on behind a fault. */
-static void test_after_fault(void **state)
+static void test_after_fault(void **)
 {
 	static struct conf_reader reader;
 	struct conf_fault fault;
 	const char *data = "A b\nbad\nC d\n";
 
-	(void)state;
 	conf_reader_init(&reader, data, strlen(data));
 	assert_int_equal(conf_next(&reader, &fault), 1);
 	assert_int_equal(conf_next(&reader, &fault), RC_CONFIG);
@@ -163,13 +159,12 @@ static void test_after_fault(void **state)
 }
 
 /* Lines of exactly the limit and one beyond it; as many words as fit. */
-static void test_limits(void **state)
+static void test_limits(void **)
 {
 	static struct conf_reader reader;
 	static char data[CONF_LINE_MAX + 8];
 	struct conf_fault fault;
 
-	(void)state;
 	memset(data, 'x', sizeof data);
 	memcpy(data, "A ", 2);
 	memcpy(data + CONF_LINE_MAX, "\r\nB c", 5);
@@ -195,7 +190,7 @@ static void test_limits(void **state)
 	assert_string_equal(conf_word(&reader, CONF_WORDS_MAX - 1), "A");
 }
 
-static void test_quote(void **state)
+static void test_quote(void **)
 {
 	static const struct {
 		const char *value, *wanted;
@@ -210,7 +205,6 @@ static void test_quote(void **state)
 	};
 	char out[64], small[4];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
 		long length = conf_quote(cases[i].value, out, sizeof out);
 
@@ -227,13 +221,12 @@ static void test_quote(void **state)
 }
 
 /* Property: whatever values are printed with conf_quote() are read back the same. */
-static void test_print_and_read(void **state)
+static void test_print_and_read(void **)
 {
 	static const char alphabet[] = "ab#\"\\ \t\xc3\xa4=:,";
 	static struct conf_reader reader;
 	struct conf_fault fault;
 
-	(void)state;
 	random_seed(4711);
 	for (int round = 0; round < 20000; round++) {
 		char values[4][12], line[256] = "NAME";
@@ -259,13 +252,12 @@ static void test_print_and_read(void **state)
 	}
 }
 
-static void test_wipe(void **state)
+static void test_wipe(void **)
 {
 	static struct conf_reader reader;
 	struct conf_fault fault;
 	const char *data = "A hunter2\n";
 
-	(void)state;
 	conf_reader_init(&reader, data, strlen(data));
 	assert_int_equal(conf_next(&reader, &fault), 1);
 	conf_reader_wipe(&reader);
@@ -273,11 +265,10 @@ static void test_wipe(void **state)
 		assert_int_equal(reader.text[i], 0);
 }
 
-static void test_show(void **state)
+static void test_show(void **)
 {
 	char out[CONF_SHOWN_MAX], longer[200];
 
-	(void)state;
 	conf_show("a\x1b"
 		  "b",
 		  3, out);
@@ -291,12 +282,11 @@ static void test_show(void **state)
 	assert_true(strlen(out) < CONF_SHOWN_MAX);
 }
 
-static void test_nearest(void **state)
+static void test_nearest(void **)
 {
 	static const char *const words[] = { "status", "on",	      "off",
 					     "reboot", "FENCE_AGENT", "FENCE_LEVEL" };
 
-	(void)state;
 	assert_int_equal(nearest_distance("", ""), 0);
 	assert_int_equal(nearest_distance("abc", ""), 3);
 	assert_int_equal(nearest_distance("kitten", "sitting"), 3);

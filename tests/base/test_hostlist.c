@@ -49,7 +49,7 @@ static void join(const struct hostlist *list, char *out, size_t size)
 	assert_int_equal(count, list->count);
 }
 
-static void test_expansion(void **state)
+static void test_expansion(void **)
 {
 	static const struct {
 		const char *text, *wanted;
@@ -80,7 +80,6 @@ static void test_expansion(void **state)
 		{ "n[999999998-999999999]", "n999999998 n999999999" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
 		struct hostlist list = { 0 };
 		struct hostlist_fault fault;
@@ -98,7 +97,7 @@ static void test_expansion(void **state)
 	}
 }
 
-static void test_faults(void **state)
+static void test_faults(void **)
 {
 	static const struct {
 		const char *text;
@@ -135,7 +134,6 @@ static void test_faults(void **state)
 		{ "[1][1][1][1][1][1][1][1][1]", 25, "too many brackets" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
 		struct hostlist_size size = { 0 };
 		struct hostlist_fault fault = { 0 };
@@ -147,7 +145,7 @@ static void test_faults(void **state)
 	}
 }
 
-static void test_bounds(void **state)
+static void test_bounds(void **)
 {
 	static const char *const full[] = { "n[1-65536]" };
 	static const char *const sum[] = { "n[1-65535]", "a", "b" };
@@ -157,7 +155,6 @@ static void test_bounds(void **state)
 	struct hostlist_fault fault;
 	void *memory = expand(full, 1, &list, &fault);
 
-	(void)state;
 	assert_non_null(memory);
 	assert_int_equal(list.count, HOSTLIST_NAMES_MAX);
 	assert_true(hostlist_has(&list, "n1"));
@@ -177,7 +174,7 @@ static void test_bounds(void **state)
 	assert_string_equal(fault.problem, "name is too long");
 }
 
-static void test_several_texts(void **state)
+static void test_several_texts(void **)
 {
 	static const char *const texts[] = { "b[1-2]", "a,b2", "c" };
 	struct hostlist list = { 0 };
@@ -185,7 +182,6 @@ static void test_several_texts(void **state)
 	void *memory = expand(texts, 3, &list, &fault);
 	char out[64];
 
-	(void)state;
 	assert_non_null(memory);
 	join(&list, out, sizeof out);
 	assert_string_equal(out, "b1 b2 a c");
@@ -193,9 +189,8 @@ static void test_several_texts(void **state)
 }
 
 /* Property: random two-bracket terms against two plain loops. */
-static void test_against_loops(void **state)
+static void test_against_loops(void **)
 {
-	(void)state;
 	random_seed(815);
 	for (int round = 0; round < 2000; round++) {
 		unsigned a = dice(120), b = a + dice(12);
@@ -230,7 +225,7 @@ static void test_against_loops(void **state)
 	}
 }
 
-static void test_fold(void **state)
+static void test_fold(void **)
 {
 	/* Names, and what they fold to. */
 	static const char *const cases[][2] = {
@@ -255,7 +250,6 @@ static void test_fold(void **state)
 	const char *const many[] = { "alpha", "beta", "gamma", "delta" };
 	char out[128], small[18];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		char text[128], *names[16], *rest = text;
 		size_t count = 0;

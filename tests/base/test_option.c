@@ -87,9 +87,8 @@ static void refused(const char *line, const char *text)
 		fail_msg("\"%s\": \"%s\" does not hold \"%s\"", line, whole, text);
 }
 
-static void test_forms(void **state)
+static void test_forms(void **)
 {
-	(void)state;
 	assert_int_equal(parse(""), 0);
 	assert_memory_equal(&given, &defaults, sizeof given);
 	assert_int_equal(
@@ -113,9 +112,8 @@ static void test_forms(void **state)
 	assert_int_equal(given.interval_ms, 300);
 }
 
-static void test_words_left(void **state)
+static void test_words_left(void **)
 {
-	(void)state;
 	assert_int_equal(parse("one -j - two --last 3 -- -a -- x"), 6);
 	assert_string_equal(words[0], "one");
 	assert_string_equal(words[1], "-");
@@ -127,9 +125,8 @@ static void test_words_left(void **state)
 	assert_true(given.json && !given.all && given.last == 3);
 }
 
-static void test_refused(void **state)
+static void test_refused(void **)
 {
-	(void)state;
 	refused("--jsn", "unknown option --jsn; did you mean --json?");
 	refused("--secret=hunter2", "unknown option --secret; ");
 	assert_null(strstr(err.text, "hunter2"));
@@ -138,9 +135,8 @@ static void test_refused(void **state)
 	refused("-xj", "unknown option -x");
 }
 
-static void test_values_refused(void **state)
+static void test_values_refused(void **)
 {
-	(void)state;
 	refused("--all=yes", "--all takes no value");
 	refused("-jl", "option -l needs a value");
 	refused("--last", "option --last needs a value");
@@ -168,12 +164,11 @@ static void test_values_refused(void **state)
 	refused("-r", "--for-real has no meaning here");
 }
 
-static void test_span(void **state)
+static void test_span(void **)
 {
 	char *with[] = { "-jt", "5" }, *without[] = { "-t5", "x" }, *name[] = { "--name", "x" };
 	char *unknown[] = { "-xt", "5" }, *equals[] = { "--name=x", "y" };
 
-	(void)state;
 	assert_int_equal(options_span(rows, 2, with), 2);
 	assert_int_equal(options_span(rows, 1, with), 1);
 	assert_int_equal(options_span(rows, 2, without), 1);
@@ -182,12 +177,11 @@ static void test_span(void **state)
 	assert_int_equal(options_span(rows, 2, unknown), 1);
 }
 
-static void test_open(void **state)
+static void test_open(void **)
 {
 	char *open[] = { "word", "-xjt" }, *name[] = { "-a", "--name" }, *ended[] = { "--", "-t" };
 	char *given_already[] = { "-t", "5" }, *no_value[] = { "-a", "--all=x" };
 
-	(void)state;
 	assert_string_equal(options_open(rows, 2, open)->name, "timeout");
 	assert_string_equal(options_open(rows, 2, name)->name, "name");
 	assert_null(options_open(rows, 2, ended));
@@ -195,7 +189,7 @@ static void test_open(void **state)
 	assert_null(options_open(rows, 2, no_value));
 }
 
-static void test_help(void **state)
+static void test_help(void **)
 {
 	static const struct option_row one[] = {
 		{ "interval", 0, "MS",
@@ -206,7 +200,6 @@ static void test_help(void **state)
 	};
 	char help[2048], small[40];
 
-	(void)state;
 	given = defaults;
 	options_help(rows, help, sizeof help);
 	assert_non_null(strstr(help, "  -a, --all                every one\n"));

@@ -24,18 +24,16 @@ static void expect(const char *text, const char *clean)
 	assert_string_equal(same, clean);
 }
 
-static void what_is_seen_stays(void **state)
+static void what_is_seen_stays(void **)
 {
-	(void)state;
 	expect("node-1", "node-1");
 	expect("\xc3\xa4\xe2\x82\xac\xf0\x9f\x94\x92", "\xc3\xa4\xe2\x82\xac\xf0\x9f\x94\x92");
 	expect(" a\tb\n", "a b");
 	expect("a\xff\xc3", "a??");
 }
 
-static void what_is_not_seen_shows(void **state)
+static void what_is_not_seen_shows(void **)
 {
-	(void)state;
 	expect("a\xe2\x80\xae"
 	       "b",
 	       "a?b"); /* U+202E: the rest reads from right to left */

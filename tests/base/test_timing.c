@@ -12,9 +12,8 @@
 
 #include "base/timing.h"
 
-static void bound_is_the_sum(void **state)
+static void bound_is_the_sum(void **)
 {
-	(void)state;
 	assert_int_equal(timing_reset_bound_ms(5000, 10000), 16000);
 	assert_int_equal(timing_reset_bound_ms(0, 0), 1000);
 	/* A bound that wrapped around would be a promise of death that comes too early. */
@@ -24,9 +23,8 @@ static void bound_is_the_sum(void **state)
 }
 
 /* A device that runs 1.7 % long, and another second on top, is within the bound from 44 s on. */
-static void grain_grows_with_the_timeout(void **state)
+static void grain_grows_with_the_timeout(void **)
 {
-	(void)state;
 	assert_int_equal(timing_grain_ms(0), 1000);
 	assert_int_equal(timing_grain_ms(25000), 1000);
 	assert_int_equal(timing_grain_ms(25100), 1004);
@@ -36,9 +34,8 @@ static void grain_grows_with_the_timeout(void **state)
 		assert_true(timing_grain_ms(device_s * 1000) >= device_s * 17 + 1000);
 }
 
-static void pets_leave_room_for_misses(void **state)
+static void pets_leave_room_for_misses(void **)
 {
-	(void)state;
 	assert_int_equal(timing_pet_interval_ms(10000, 0), 2500);
 	assert_int_equal(timing_pet_interval_ms(1000, 0), 250);
 	assert_int_equal(timing_pet_interval_ms(200, 0), TIMING_PET_MIN_MS);

@@ -26,9 +26,8 @@
 #define LEVEL(number, plugs) "FENCE_LEVEL " number " " plugs "\n"
 
 /* main.c's; nothing is to be warned of here. */
-void cli_warn(const struct cli *cli, const char *fmt, ...)
+void cli_warn(const struct cli *, const char *fmt, ...)
 {
-	(void)cli;
 	fail_msg("%s", fmt);
 }
 
@@ -91,9 +90,8 @@ static void doubts_write(const struct fence_conf *conf, const struct fence_doubt
 	}
 }
 
-static void test_outlets(void **state)
+static void test_outlets(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
 		const struct outlets_case *c = &cases[i];
 		struct fencer_found found = { 0 };

@@ -27,11 +27,10 @@
 /* main.c's, for the views: what would go to stderr. */
 static char warned[1024];
 
-void cli_warn(const struct cli *cli, const char *fmt, ...)
+void cli_warn(const struct cli *, const char *fmt, ...)
 {
 	va_list ap;
 
-	(void)cli;
 	va_start(ap, fmt);
 	vsnprintf(warned, sizeof warned, fmt, ap);
 	va_end(ap);
@@ -146,7 +145,7 @@ struct outcome {
 	const char *wanted;
 };
 
-static void test_outcomes(void **state)
+static void test_outcomes(void **)
 {
 	static const struct outcome cases[] = {
 		{ FENCER_STATUS, 0, POWER_ON, 0, 0, 0, "node2  on  level 1 bmc2  0.21 s\n" },
@@ -182,7 +181,6 @@ static void test_outcomes(void **state)
 	};
 	struct fixture f;
 
-	(void)state;
 	fixture_open(&f, 0);
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
 		const struct outcome *c = &cases[i];
@@ -240,14 +238,13 @@ static void report_two(struct fencer_report *report, struct fencer_target_report
 					  .targets_count = 2 };
 }
 
-static void test_two_targets(void **state)
+static void test_two_targets(void **)
 {
 	struct fencer_report report;
 	struct fencer_target_report targets[2];
 	struct fencer_leg_report legs[4];
 	struct fixture f;
 
-	(void)state;
 	report_two(&report, targets, legs);
 	fixture_open(&f, 0);
 	assert_int_equal(fence_result_show(&f.run, &report), CLI_EXIT_NOT);
@@ -260,7 +257,7 @@ static void test_two_targets(void **state)
 	fixture_close(&f);
 }
 
-static void test_two_targets_json(void **state)
+static void test_two_targets_json(void **)
 {
 	struct fencer_report report;
 	struct fencer_target_report targets[2];
@@ -269,7 +266,6 @@ static void test_two_targets_json(void **state)
 	json_t *first;
 	char *line;
 
-	(void)state;
 	report_two(&report, targets, legs);
 	fixture_open(&f, 1);
 	assert_int_equal(fence_result_show(&f.run, &report), CLI_EXIT_NOT);
@@ -290,7 +286,7 @@ static void test_two_targets_json(void **state)
 }
 
 /* Text from a device reaches neither the terminal's controls nor breaks the JSON. */
-static void test_hostile_text(void **state)
+static void test_hostile_text(void **)
 {
 	char hostile[] = "a\x1b[2J\nb\xff";
 	struct fencer_leg_report leg = leg_bad(0, RC_PROTOCOL, hostile, none);
@@ -302,7 +298,6 @@ static void test_hostile_text(void **state)
 					       .legs_count = 1 };
 	struct fencer_report report = { .op = FENCER_OFF, .targets = &target, .targets_count = 1 };
 
-	(void)state;
 	for (int json = 0; json <= 1; json++) {
 		struct fixture f;
 
@@ -367,7 +362,7 @@ static void history_write(const char *operation, const char *target, const char 
 	history_put(operation, target, device, plugs, off_proven, days_ago, 0);
 }
 
-static void test_verdict(void **state)
+static void test_verdict(void **)
 {
 	struct fencer_leg_report legs[] = { leg_good(0, 0, 0), leg_good(1, 0, 0), leg_good(2, 0, 0),
 					    leg_bad(0, RC_AUTH, refused_bmc2, check) };
@@ -384,7 +379,6 @@ static void test_verdict(void **state)
 	char wanted[2048], recent[32], old[32];
 	struct fixture f;
 
-	(void)state;
 	unlink(history);
 	history_write("off", "node1", "bmc1", "", 0, 101); /* not proven */
 	history_write("off", "node1", "bmc1", "", 1, 100);
@@ -458,14 +452,13 @@ static void verdict_line(enum fencer_op op, struct fencer_leg_report *legs, int 
 	fixture_close(&f);
 }
 
-static void test_verdict_levels(void **state)
+static void test_verdict_levels(void **)
 {
 	struct fencer_leg_report good = leg_good(0, 0, 0);
 	struct fencer_leg_report second = leg_bad(1, RC_AUTH, refused, none);
 	struct fencer_leg_report third = leg_good(2, 0, 0);
 	struct fencer_leg_report legs[3] = { good, second, third };
 
-	(void)state;
 	verdict_line(FENCER_TEST, legs, RC_AUTH, CLI_EXIT_NOT,
 		     "VERDICT: node1 can be fenced by level 1, but level 2 is broken: pdu-a:3,4: "
 		     "login refused (wrong password).");
@@ -485,13 +478,12 @@ static void test_verdict_levels(void **state)
 
 /* Reading is no proof that the device obeys (S1); a real success is one for as long as the
  * configuration says. */
-static void test_verdict_doubtful(void **state)
+static void test_verdict_doubtful(void **)
 {
 	struct fencer_leg_report legs[3] = { leg_good(0, 0, 0), leg_good(1, 0, 0),
 					     leg_good(2, 0, 0) };
 	char wanted[128], date[32];
 
-	(void)state;
 	unlink(history);
 	legs[0].found = NULL;
 	verdict_line(FENCER_TEST, legs, 0, CLI_EXIT_OK, "VERDICT: node1 can be fenced.");
@@ -511,7 +503,7 @@ static void test_verdict_doubtful(void **state)
 }
 
 /* The latest real result decides, and only those of the same device and plugs count. */
-static void test_pasts(void **state)
+static void test_pasts(void **)
 {
 	static const struct {
 		int off_proven[3];
@@ -524,7 +516,6 @@ static void test_pasts(void **state)
 	};
 	struct fixture f;
 
-	(void)state;
 	fixture_open(&f, 0);
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
 		struct fence_proofs proofs;
@@ -547,7 +538,7 @@ static void test_pasts(void **state)
 	unlink(history);
 }
 
-static void test_identity(void **state)
+static void test_identity(void **)
 {
 	static const struct {
 		const char *options;
@@ -565,7 +556,6 @@ static void test_identity(void **state)
 	};
 	char first[FENCE_IDENTITY_MAX], identity[FENCE_IDENTITY_MAX], text[512];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
 		struct fence_conf_secret secret;
 		struct fence_conf *conf;
@@ -586,12 +576,11 @@ static void test_identity(void **state)
 	assert_memory_equal(first, "fence_apc 10.0.0.7 ", 19);
 }
 
-static void test_verdict_for_real(void **state)
+static void test_verdict_for_real(void **)
 {
 	struct fencer_leg_report legs[3] = { leg_good(0, 1, 1), leg_good(1, 1, 1),
 					     leg_good(2, 1, 1) };
 
-	(void)state;
 	verdict_line(FENCER_TEST_REAL, legs, 0, CLI_EXIT_OK, "VERDICT: node1 can be fenced.");
 	/* A device that claims success without proof of off has none. */
 	legs[0].off_proven = 0;
@@ -607,7 +596,7 @@ static void test_verdict_for_real(void **state)
 }
 
 /* A history that cannot be read must not turn into "never". */
-static void test_history_unreadable(void **state)
+static void test_history_unreadable(void **)
 {
 	struct fencer_leg_report legs[] = { leg_good(0, 0, 0) };
 	struct fencer_target_report target = {
@@ -616,7 +605,6 @@ static void test_history_unreadable(void **state)
 	struct fencer_report report = { .op = FENCER_TEST, .targets = &target, .targets_count = 1 };
 	struct fixture f;
 
-	(void)state;
 	unlink(history);
 	assert_int_equal(symlink(history, history), 0); /* ELOOP for whoever opens it */
 	fixture_open(&f, 0);
@@ -628,9 +616,8 @@ static void test_history_unreadable(void **state)
 	assert_int_equal(unlink(history), 0);
 }
 
-static void test_age(void **state)
+static void test_age(void **)
 {
-	(void)state;
 	assert_int_equal(fence_proof_age_days(0, 86399), 0);
 	assert_int_equal(fence_proof_age_days(0, 86400), 1);
 	assert_int_equal(fence_proof_age_days(100, 0), 0); /* the clock was set back */
@@ -638,7 +625,7 @@ static void test_age(void **state)
 
 /* ---- progress ---- */
 
-static void test_progress(void **state)
+static void test_progress(void **)
 {
 	struct fencer_progress now = { .done = 1, .failed = 2, .running = 2, .total = 9 };
 	struct progress_phase phases[2] = { { "off level 1", 1 }, { "verify", 0 } };
@@ -647,7 +634,6 @@ static void test_progress(void **state)
 	char line[512], agent[] = "/usr/sbin/fence_meatware", *own;
 	struct fixture f;
 
-	(void)state;
 	fixture_open(&f, 0);
 	progress.conf = f.run.conf;
 	progress_line(&progress, &now, 200, line, sizeof line);
@@ -675,20 +661,18 @@ static void test_progress(void **state)
 	fixture_close(&f);
 }
 
-static int folder_make(void **state)
+static int folder_make(void **)
 {
-	(void)state;
 	if (!mkdtemp(folder))
 		return -1;
 	snprintf(history, sizeof history, "%s/history", folder);
 	return 0;
 }
 
-static int folder_remove(void **state)
+static int folder_remove(void **)
 {
 	char command[128];
 
-	(void)state;
 	snprintf(command, sizeof command, "rm -rf %s", folder);
 	return system(command);
 }

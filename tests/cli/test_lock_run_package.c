@@ -21,18 +21,14 @@ static const char *by_hand;
 static enum copy_state copy;
 static int packaged_rc, has_leftovers, is_locked;
 
-json_t *clusterd_ask_each(const json_t *status, const char *op, int64_t timeout_ms,
-			  json_t *failures)
+json_t *clusterd_ask_each(const json_t *, const char *, int64_t, json_t *)
 {
-	(void)failures;
-	(void)status, (void)op, (void)timeout_ms;
 	return json_loads(by_hand, 0, NULL);
 }
 
-int rpc_client_ask(const struct rpc_daemon *daemon, const char *op, json_t *fields,
-		   int64_t timeout_ms, json_t **answer, struct err *err)
+int rpc_client_ask(const struct rpc_daemon *, const char *op, json_t *fields, int64_t,
+		   json_t **answer, struct err *err)
 {
-	(void)daemon, (void)timeout_ms;
 	json_decref(fields);
 	if (strcmp(op, "status") == 0)
 		*answer = json_pack("{s:[s], s:[{s:s}, {s:s}]}", "members", "a", "nodes", "name",
@@ -53,9 +49,8 @@ static int check(void)
 	return lock_run_package_check("db", 1, &err);
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
-	(void)state;
 	by_hand = "{\"a\":{}}";
 	copy = COPY_HALTED;
 	packaged_rc = has_leftovers = 0;
@@ -63,9 +58,8 @@ static int begin(void **state)
 	return check();
 }
 
-static void each_member_must_answer_and_any_node_may_object(void **state)
+static void each_member_must_answer_and_any_node_may_object(void **)
 {
-	(void)state;
 	by_hand = "{\"b\":{}}";
 	assert_int_equal(check(), RC_UNREACHABLE);
 	by_hand = "{\"a\":{\"claimed\":true}}";
@@ -76,18 +70,16 @@ static void each_member_must_answer_and_any_node_may_object(void **state)
 	assert_int_equal(check(), 0);
 }
 
-static void packaged_must_answer(void **state)
+static void packaged_must_answer(void **)
 {
-	(void)state;
 	packaged_rc = RC_UNREACHABLE;
 	assert_int_equal(check(), RC_UNREACHABLE);
 	packaged_rc = RC_CONFIG;
 	assert_int_equal(check(), 0);
 }
 
-static void a_copy_counts_if_it_should_have_the_lock(void **state)
+static void a_copy_counts_if_it_should_have_the_lock(void **)
 {
-	(void)state;
 	copy = COPY_LOST;
 	assert_int_equal(check(), RC_BUSY);
 	copy = COPY_DETACHED;

@@ -31,9 +31,8 @@ static void heard(struct stream *stream, const uint8_t *data, size_t bytes)
 	stream_abort(stream);
 }
 
-static void ended(struct stream *stream, const struct err *err)
+static void ended(struct stream *, const struct err *)
 {
-	(void)stream, (void)err;
 	puts("ended");
 }
 

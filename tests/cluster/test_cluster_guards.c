@@ -102,25 +102,22 @@ static int64_t claims_at_ms(unsigned self, nodes_t stalled, int traits)
 	return mono_diff_ms(start, facts.now);
 }
 
-static void stalled_coordinator_gets_no_head_start(void **state)
+static void stalled_coordinator_gets_no_head_start(void **)
 {
-	(void)state;
 	assert_int_equal(claims_at_ms(2, 0, 0) - claims_at_ms(2, node_bit(1), 0), 500);
 	assert_int_equal(claims_at_ms(2, 0, 0), claims_at_ms(2, node_bit(3), 0));
 }
 
-static void node_without_cables_claims_last(void **state)
+static void node_without_cables_claims_last(void **)
 {
-	(void)state;
 	assert_int_equal(claims_at_ms(1, 0, UNPLUGGED) - claims_at_ms(2, 0, 0), 1000);
 	assert_int_equal(claims_at_ms(2, 0, UNPLUGGED) - claims_at_ms(1, 0, 0), 1000);
 	/* The peer has died at the end of a direct cable. */
 	assert_int_equal(claims_at_ms(1, node_bit(2), UNPLUGGED), claims_at_ms(1, 0, 0));
 }
 
-static void node_that_halts_or_has_restarted_claims_last(void **state)
+static void node_that_halts_or_has_restarted_claims_last(void **)
 {
-	(void)state;
 	for (unsigned self = 1; self <= 2; self++) {
 		const unsigned peer = 3 - self;
 
@@ -138,12 +135,11 @@ static void node_that_halts_or_has_restarted_claims_last(void **state)
 	}
 }
 
-static void untrusted_store_renews_no_lease(void **state)
+static void untrusted_store_renews_no_lease(void **)
 {
 	struct report report = { .incarnation = 13, .epoch = 5, .store.version.identity = 22 };
 	struct view_core core;
 
-	(void)state;
 	begin(&core);
 	view_core_view(&core, &pair);
 	assert_false(does(&core, &report, VIEW_LEASE));
@@ -152,14 +148,13 @@ static void untrusted_store_renews_no_lease(void **state)
 }
 
 /* Such a view is not learned if it is of another history. */
-static void peer_with_a_later_view_renews_no_lease(void **state)
+static void peer_with_a_later_view_renews_no_lease(void **)
 {
 	struct report report = { .incarnation = 12,
 				 .epoch = VIEW_ERA_EPOCHS,
 				 .store = { .version.identity = 22, .is_trusted = 1 } };
 	struct view_core core;
 
-	(void)state;
 	begin(&core);
 	view_core_view(&core, &pair);
 	assert_false(does(&core, &report, VIEW_LEASE));
@@ -193,24 +188,22 @@ static int heir_renews(struct view_core *core, uint32_t stopped)
 	return core->is_quorate;
 }
 
-static void heir_of_a_stopped_node_renews_nothing(void **state)
+static void heir_of_a_stopped_node_renews_nothing(void **)
 {
 	struct view_core core;
 
-	(void)state;
 	assert_true(heir_renews(&core, 0));
 	assert_false(heir_renews(&core, 11));
 }
 
 /* S5: MEMBER_TIMEOUT was twice as long. */
-static void heir_reports_the_former_bound_while_the_kernel_may_need_it(void **state)
+static void heir_reports_the_former_bound_while_the_kernel_may_need_it(void **)
 {
 	struct view_facts facts = { .now = mono_add_ms(start, TIMING_MEMBER_DEFAULT_MS),
 				    .store = { .version.identity = 21, .is_trusted = 1 } };
 	struct view_core core;
 	struct view_out out;
 
-	(void)state;
 	assert_true(heir_renews(&core, 0));
 	core.view.bounds.address_ms = 2 * core.bounds.address_ms;
 	for (int is_longer = 0; is_longer < 2; is_longer++) {
@@ -221,7 +214,7 @@ static void heir_reports_the_former_bound_while_the_kernel_may_need_it(void **st
 	}
 }
 
-static void heir_with_longer_terms_stays_within_the_named_bounds(void **state)
+static void heir_with_longer_terms_stays_within_the_named_bounds(void **)
 {
 	const struct view_facts facts = { .now = mono_add_ms(start, TIMING_MEMBER_DEFAULT_MS),
 					  .beat_at = mono_add_ms(start, TIMING_MEMBER_DEFAULT_MS),
@@ -231,7 +224,6 @@ static void heir_with_longer_terms_stays_within_the_named_bounds(void **state)
 	struct view_out out;
 	struct view view;
 
-	(void)state;
 	assert_true(heir_renews(&core, 0));
 	view = core.view;
 	config = core.config;
@@ -257,11 +249,10 @@ static void heir_with_longer_terms_stays_within_the_named_bounds(void **state)
 			 timing_address_ms(TIMING_MEMBER_DEFAULT_MS));
 }
 
-static void evicted_node_has_no_quorum(void **state)
+static void evicted_node_has_no_quorum(void **)
 {
 	struct view_core core;
 
-	(void)state;
 	assert_true(heir_renews(&core, 0));
 	view_core_view(&core, &(struct view){ .epoch = pair.epoch + 1, .members = 2 });
 	assert_false(core.is_quorate);
@@ -284,28 +275,25 @@ static unsigned proven_with_view(uint64_t epoch)
 	return core.cases[2].proven;
 }
 
-static void forced_view_counts_from_no_sign_of_life(void **state)
+static void forced_view_counts_from_no_sign_of_life(void **)
 {
-	(void)state;
 	assert_int_equal(proven_with_view(pair.epoch + 1), TAKEOVER_ADDRESSES);
 	assert_int_equal(proven_with_view(VIEW_ERA_EPOCHS), 0);
 }
 
-static void bounds_tell_the_longest_timeout(void **state)
+static void bounds_tell_the_longest_timeout(void **)
 {
-	(void)state;
 	for (uint32_t ms = TIMING_MEMBER_MIN_MS; ms <= TIMING_MEMBER_MAX_MS; ms++)
 		assert_in_range(timing_member_most_ms(timing_address_bound_ms(ms)), ms,
 				ms < 700 ? 700 : ms);
 }
 
-static void no_decree_while_another_proposes(void **state)
+static void no_decree_while_another_proposes(void **)
 {
 	struct report report = { .incarnation = 12, .is_proposing = 1 };
 	const struct view_request create = { .kind = VIEW_CREATE };
 	struct view_core core;
 
-	(void)state;
 	begin(&core);
 	assert_int_equal(view_core_request(&core, start, &create), 0);
 	assert_false(does(&core, &report, VIEW_DECREE));
@@ -347,11 +335,10 @@ static uint64_t epoch_beside_arbiter(uint64_t shown)
 	return next.epoch;
 }
 
-static void drawn_era_stays_within_its_bounds(void **state)
+static void drawn_era_stays_within_its_bounds(void **)
 {
 	const uint64_t last = VIEW_EPOCH_MAX - VIEW_JUMP_EPOCHS_MAX;
 
-	(void)state;
 	for (uint64_t from = last - VIEW_NODES_MAX * VIEW_ERA_EPOCHS; from <= last;
 	     from += VIEW_ERA_EPOCHS) {
 		assert_true(forced_view(from, 0, NODE_MEMBER).epoch > from + 1000000000);
@@ -368,16 +355,15 @@ static void drawn_era_stays_within_its_bounds(void **state)
 	}
 }
 
-static void forced_view_admits_no_node_that_has_stopped(void **state)
+static void forced_view_admits_no_node_that_has_stopped(void **)
 {
-	(void)state;
 	assert_int_equal(forced_view(pair.epoch, 0, NODE_MEMBER).members, 3);
 	assert_int_equal(forced_view(pair.epoch, 0, NODE_LEAVING).members, 1);
 	assert_int_equal(forced_view(pair.epoch, 0, NODE_EVICTED).members, 1);
 }
 
 /* The arbiter fails during a claim of n1. The claim is cancelled before a view is forced. */
-static void no_decree_during_an_own_claim(void **state)
+static void no_decree_during_an_own_claim(void **)
 {
 	const struct view_request override = { .kind = VIEW_OVERRIDE, .declared_off = 2 };
 	struct view_facts facts = { .arbiters_working = 1,
@@ -386,7 +372,6 @@ static void no_decree_during_an_own_claim(void **state)
 	struct view_core core;
 	struct view_out out;
 
-	(void)state;
 	view.settings.arbiters[0] = 31;
 	begin(&core);
 	view_core_view(&core, &view);
@@ -417,12 +402,11 @@ static void override_begin(struct view_core *core)
 	assert_int_equal(view_core_request(core, start, &override), 0);
 }
 
-static void no_decree_beside_a_node_in_another_view(void **state)
+static void no_decree_beside_a_node_in_another_view(void **)
 {
 	struct report report = { .incarnation = 12, .epoch = pair.epoch + 1 };
 	struct view_core core;
 
-	(void)state;
 	override_begin(&core);
 	assert_false(does(&core, &report, VIEW_DECREE));
 	report.epoch = pair.epoch - 1;
@@ -432,14 +416,13 @@ static void no_decree_beside_a_node_in_another_view(void **state)
 }
 
 /* Else a later silence of that node would end its loss without a proof (S5). */
-static void word_ends_with_its_request(void **state)
+static void word_ends_with_its_request(void **)
 {
 	const struct report report = { .incarnation = 12, .epoch = pair.epoch };
 	struct view_facts facts = { .now = mono_add_ms(start, 3000), .heard = 2 };
 	struct view_core core;
 	struct view_out out;
 
-	(void)state;
 	override_begin(&core);
 	facts.store.version.identity = 21;
 	view_core_report(&core, facts.now, 2, &report, facts.now);
@@ -451,20 +434,19 @@ static void word_ends_with_its_request(void **state)
 	assert_int_equal(core.reports[1].declared_off, 0);
 }
 
-static void value_must_succeed_the_view(void **state)
+static void value_must_succeed_the_view(void **)
 {
 	struct paxos_value value = { .bytes = VIEW_BYTES };
 	struct bytes_out out = bytes_out(value.data, VIEW_BYTES);
 	struct view view;
 
-	(void)state;
 	view_out(&out, &pair);
 	assert_int_equal(store_value_view(&value, pair.epoch, &view), 0);
 	assert_int_equal(store_value_view(&value, pair.epoch + 1, &view), RC_PROTOCOL);
 }
 
 /* n1 has the best log and no vote. n2 has half of the votes, and the arbiter is away. */
-static void no_decree_beside_a_half_that_may_go_on(void **state)
+static void no_decree_beside_a_half_that_may_go_on(void **)
 {
 	const struct view_request override = { .kind = VIEW_OVERRIDE, .declared_off = 4 };
 	const struct report report = { .incarnation = 12,
@@ -479,7 +461,6 @@ static void no_decree_beside_a_half_that_may_go_on(void **state)
 	struct view_core core;
 	struct view_out out;
 
-	(void)state;
 	view.members = view.replicas = 7;
 	view.settings = (struct view_settings){ .votes = { 0, 0, 1, 1 }, .arbiters = { 31 } };
 	begin(&core);
@@ -492,7 +473,7 @@ static void no_decree_beside_a_half_that_may_go_on(void **state)
 }
 
 /* n1 has not heard the word itself, and all else is as the view has it. */
-static void replica_that_needs_an_era_gets_one(void **state)
+static void replica_that_needs_an_era_gets_one(void **)
 {
 	const struct report report = { .incarnation = 12,
 				       .epoch = pair.epoch,
@@ -501,7 +482,6 @@ static void replica_that_needs_an_era_gets_one(void **state)
 	struct view_core core;
 	struct view view = pair;
 
-	(void)state;
 	begin(&core);
 	view.bounds = core.reports[1].bounds;
 	view_core_view(&core, &view);
@@ -511,7 +491,7 @@ static void replica_that_needs_an_era_gets_one(void **state)
 }
 
 /* n2 has restarted, and both halt. It may go before it learns of a view, and then cannot record its halt. */
-static void no_claim_names_who_has_halted(void **state)
+static void no_claim_names_who_has_halted(void **)
 {
 	struct report report = { .incarnation = 99,
 				 .epoch = pair.epoch,
@@ -519,7 +499,6 @@ static void no_claim_names_who_has_halted(void **state)
 				 .store = { .version.identity = 22, .is_trusted = 1 } };
 	struct view_core core;
 
-	(void)state;
 	begin(&core);
 	view_core_view(&core, &pair);
 	view_core_leave(&core, start);
@@ -532,7 +511,7 @@ static void no_claim_names_who_has_halted(void **state)
 }
 
 /* Its own store holds a value that may name it. The next start would adopt that. */
-static void newcomer_waits_for_its_own_ballot(void **state)
+static void newcomer_waits_for_its_own_ballot(void **)
 {
 	const mono_t now = mono_add_ms(start, 3000);
 	struct view_facts facts = {
@@ -544,7 +523,6 @@ static void newcomer_waits_for_its_own_ballot(void **state)
 	struct view_core core;
 	struct view_out out;
 
-	(void)state;
 	view.incarnations[1] = 5;
 	begin(&core);
 	view_core_view(&core, &view);
@@ -556,14 +534,13 @@ static void newcomer_waits_for_its_own_ballot(void **state)
 	assert_true(core.is_unheeded);
 }
 
-static void need_for_an_era_outlasts_the_word(void **state)
+static void need_for_an_era_outlasts_the_word(void **)
 {
 	static struct dispatch node = { .self = 1,
 					.store = { .is_trusted = 1, .saved.identity = 21 } };
 	struct report report = { .incarnation = 12, .epoch = pair.epoch, .declared_off = 4 };
 	struct view view = pair;
 
-	(void)state;
 	begin(&node.views);
 	view_core_view(&node.views, &view);
 	does(&node.views, &report, VIEW_CLAIM);
@@ -591,22 +568,20 @@ static int is_behind(uint32_t incarnation, uint64_t log_epoch)
 	return view_core_better_logs(&core, 2) != 0;
 }
 
-static void only_a_restarted_replica_waits_and_only_for_our_history(void **state)
+static void only_a_restarted_replica_waits_and_only_for_our_history(void **)
 {
-	(void)state;
 	assert_true(is_behind(99, pair.epoch));
 	assert_false(is_behind(12, pair.epoch));
 	assert_false(is_behind(99, VIEW_ERA_EPOCHS));
 }
 
-static void claim_takes_the_vote_of_a_peer_that_is_behind(void **state)
+static void claim_takes_the_vote_of_a_peer_that_is_behind(void **)
 {
 	const struct report report = { .incarnation = 99,
 				       .epoch = pair.epoch,
 				       .store = { .version.identity = 22, .is_trusted = 1 } };
 	struct view_core core;
 
-	(void)state;
 	begin(&core);
 	view_core_view(&core, &pair);
 	core.config.nodes |= node_bit(3);
@@ -617,11 +592,10 @@ static void claim_takes_the_vote_of_a_peer_that_is_behind(void **state)
 }
 
 /* Rule 1 does not bind a borrower. */
-static void named_incarnation_borrows_nothing(void **state)
+static void named_incarnation_borrows_nothing(void **)
 {
 	struct view_core core;
 
-	(void)state;
 	begin(&core);
 	view_core_view(&core, &pair);
 	core.reports[1].store.version.identity = 21;
@@ -631,12 +605,11 @@ static void named_incarnation_borrows_nothing(void **state)
 	assert_int_equal(view_core_lender(&core, 2), 2);
 }
 
-static void declared_off_counts_in_its_view_only(void **state)
+static void declared_off_counts_in_its_view_only(void **)
 {
 	struct report report = { .incarnation = 12, .epoch = 4, .declared_off = 4 };
 	struct view_core core;
 
-	(void)state;
 	begin(&core);
 	view_core_view(&core, &pair);
 	does(&core, &report, VIEW_CLAIM);
@@ -646,26 +619,24 @@ static void declared_off_counts_in_its_view_only(void **state)
 	assert_int_equal(core.declared_off, 4);
 }
 
-static void node_that_is_heard_is_not_declared_off(void **state)
+static void node_that_is_heard_is_not_declared_off(void **)
 {
 	const struct report report = { .incarnation = 12, .epoch = 5, .declared_off = 7 };
 	struct view_core core;
 
-	(void)state;
 	begin(&core);
 	view_core_view(&core, &pair);
 	does(&core, &report, VIEW_CLAIM);
 	assert_int_equal(core.declared_off, 4);
 }
 
-static void late_message_brings_no_former_incarnation_back(void **state)
+static void late_message_brings_no_former_incarnation_back(void **)
 {
 	struct message_head head = { .incarnation = 13, .serial = 1, .echo_incarnation = 11 };
 	struct channel_event event = { .now = mono_add_ms(start, 100), .head = &head };
 	struct channel_core core;
 	struct channel_out out;
 
-	(void)state;
 	channel_core_init(&core, 11, 1, 2000);
 	channel_core_step(&core, &event, &out);
 	head.incarnation = 12;
@@ -674,11 +645,10 @@ static void late_message_brings_no_former_incarnation_back(void **state)
 	assert_int_equal(core.incarnation, 13);
 }
 
-static void word_on_an_earlier_view_is_refused(void **state)
+static void word_on_an_earlier_view_is_refused(void **)
 {
 	struct takeover_core core;
 
-	(void)state;
 	takeover_core_init(&core, &(struct takeover_config){ 0 }, 2000);
 	takeover_core_view(&core, start, &pair, 1);
 	assert_int_equal(takeover_core_operator(&core, start, 4, 3), RC_STATE);
@@ -686,7 +656,7 @@ static void word_on_an_earlier_view_is_refused(void **state)
 }
 
 /* Whoever has seen the lost node with a lease may be right. */
-static void uncertain_rival_restarts_the_times(void **state)
+static void uncertain_rival_restarts_the_times(void **)
 {
 	const struct view next = {
 		.epoch = pair.epoch + 1, .coordinator = 1, .lost = 2, .bounds = { 9000, 3850 }
@@ -694,7 +664,6 @@ static void uncertain_rival_restarts_the_times(void **state)
 	struct takeover_core core;
 	struct takeover_out out;
 
-	(void)state;
 	takeover_core_init(&core, &(struct takeover_config){ 0 }, 2000);
 	takeover_core_view(&core, start, &pair, 1);
 	takeover_core_view(&core, start, &next, 1);
@@ -706,13 +675,12 @@ static void uncertain_rival_restarts_the_times(void **state)
 }
 
 /* Of two lost nodes, only the first is answered. Time must not prove the data of the other. */
-static void unreserved_counts_for_its_request_only(void **state)
+static void unreserved_counts_for_its_request_only(void **)
 {
 	struct takeover_core core;
 	struct takeover_out out;
 	struct view view = pair;
 
-	(void)state;
 	view.lost = node_bit(3) | node_bit(4);
 	takeover_core_init(&core, &(struct takeover_config){ .can_reserve = 1 }, 2000);
 	takeover_core_view(&core, start, &view, 1);
@@ -738,11 +706,10 @@ static void chunk_give(struct log_core *core, uint64_t after, uint32_t index, ui
 }
 
 /* Entry 4 has superseded entry 1. The second chunk was sent before that. */
-static void late_chunk_makes_no_copy_whole(void **state)
+static void late_chunk_makes_no_copy_whole(void **)
 {
 	static struct log_core core;
 
-	(void)state;
 	log_core_init(&core, 2, 2000);
 	log_core_view(&core, &pair, 0);
 	chunk_give(&core, 0, 2, 4);
@@ -752,11 +719,10 @@ static void late_chunk_makes_no_copy_whole(void **state)
 	assert_int_equal(core.log.position.length, 4);
 }
 
-static void the_latest_open_off_keeps_a_node_out(void **state)
+static void the_latest_open_off_keeps_a_node_out(void **)
 {
 	static struct takeover_core core;
 
-	(void)state;
 	takeover_core_unended(&core, 2, mono_add_ms(start, 1000));
 	takeover_core_unended(&core, 2, mono_add_ms(start, 3000));
 	takeover_core_unended(&core, 2, mono_add_ms(start, 2000));

@@ -32,9 +32,8 @@ static unsigned number(const char *name, unsigned usual)
 	return text && text[0] ? (unsigned)strtoul(text, NULL, 10) : usual;
 }
 
-static void aborted(int signal)
+static void aborted(int)
 {
-	(void)signal;
 	(void)!write(STDERR_FILENO, last_words, sizeof last_words);
 }
 
@@ -68,7 +67,7 @@ static void counts_add(struct cluster_counts *sum, const struct cluster_counts *
 	sum->overrides += counts->overrides;
 }
 
-static void no_seed_breaks_a_rule(void **state)
+static void no_seed_breaks_a_rule(void **)
 {
 	unsigned alone = number("SEED", 0), first = alone ? alone : number("FROM", 1);
 	unsigned runs = sim_runs(RUNS);
@@ -76,7 +75,6 @@ static void no_seed_breaks_a_rule(void **state)
 	const char *folder = getenv("KEEP");
 	double took_s;
 
-	(void)state;
 	signal(SIGABRT, aborted);
 	for (unsigned seed = first; seed < first + runs; seed++) {
 		const struct cluster_world *world;
@@ -106,9 +104,8 @@ static void no_seed_breaks_a_rule(void **state)
 }
 
 /* A lost quorum is a violation where the weather promises none. */
-static void failure_is_shrunk_to_its_cause(void **state)
+static void failure_is_shrunk_to_its_cause(void **)
 {
-	(void)state;
 	assert_null(cluster_script_read(&script, "weather harmless\n"
 						 "10000 arbiter 1 is lost for 500 ms\n"
 						 "15000 the second channel fails for 9000 ms\n"

@@ -44,9 +44,8 @@ static size_t message_load(const char *path)
 	return bytes;
 }
 
-static void longest_message(void **state)
+static void longest_message(void **)
 {
-	(void)state;
 	assert_int_equal(message_load(CORPUS "ballot"), MESSAGE_BYTES_MAX);
 	assert_int_equal(message.head.echo.ns, 2000);
 	assert_true(message.report.is_quorate && message.report.store.is_trusted);
@@ -58,9 +57,8 @@ static void longest_message(void **state)
 	assert_int_equal(peer_message_in(data, MESSAGE_BYTES_MAX, &message), RC_UNSUPPORTED);
 }
 
-static void longest_jump_and_the_need_for_it(void **state)
+static void longest_jump_and_the_need_for_it(void **)
 {
-	(void)state;
 	message_load(CORPUS "ballot");
 	message.report.needs_era = 1;
 	message.view.forced_from = 7;
@@ -73,9 +71,8 @@ static void longest_jump_and_the_need_for_it(void **state)
 	assert_true(message.report.needs_era);
 }
 
-static void chunk(void **state)
+static void chunk(void **)
 {
-	(void)state;
 	message_load(CORPUS "chunk");
 	assert_int_equal(message.chunk.epoch, 7);
 	assert_int_equal(message.chunk.last, 4);
@@ -90,11 +87,10 @@ static size_t checksum_add(size_t bytes)
 	return bytes + 4;
 }
 
-static void file_is_whole_or_refused(void **state)
+static void file_is_whole_or_refused(void **)
 {
 	size_t bytes = checksum_add(load(CORPUS "member"));
 
-	(void)state;
 	assert_int_equal(member_in(data, bytes, 1, &image, &entries), 0);
 	assert_int_equal(image.witnessed[2].generation, 31);
 	assert_int_equal(member_out(again, 1, &image, &entries), bytes);
@@ -111,13 +107,12 @@ static void file_is_whole_or_refused(void **state)
 			 RC_UNSUPPORTED);
 }
 
-static void store_that_is_given_up_keeps_only_view_and_log(void **state)
+static void store_that_is_given_up_keeps_only_view_and_log(void **)
 {
 	static const struct store_block none[VIEW_SLOTS];
 	size_t bytes = checksum_add(load(CORPUS "member"));
 	uint32_t logged;
 
-	(void)state;
 	assert_int_equal(member_in(data, bytes, 1, &image, &entries), 0);
 	assert_memory_not_equal(image.blocks, none, sizeof none);
 	logged = entries.bytes;

@@ -17,9 +17,8 @@
 #include "host/cluster_memory.h"
 #include "host/file.h"
 
-static void an_ejection_outlasts_the_cluster(void **state)
+static void an_ejection_outlasts_the_cluster(void **)
 {
-	(void)state;
 	for (int is_ejected = 0; is_ejected <= 1; is_ejected++) {
 		static struct memory memory;
 		char path[] = "/tmp/holdfast-test-XXXXXX.memory", socket[sizeof path] = "";

@@ -9,9 +9,8 @@
 #include "cluster/daemon/same_disks_io.h"
 #include "tests/cluster/parts/world.h"
 
-static void silence_of_lockd_proves_nothing(void **state)
+static void silence_of_lockd_proves_nothing(void **)
 {
-	(void)state;
 	conf.guards_count = 1;
 	until_asked();
 	time_passes(timing_view_claim_ms(MEMBER_MS) + MEMBER_MS);
@@ -21,9 +20,8 @@ static void silence_of_lockd_proves_nothing(void **state)
 	assert_int_equal(proven(), 0);
 }
 
-static void error_of_lockd_proves_nothing(void **state)
+static void error_of_lockd_proves_nothing(void **)
 {
-	(void)state;
 	conf.guards_count = 1;
 	until_asked();
 	lockd_answers(NULL);
@@ -34,9 +32,8 @@ static void error_of_lockd_proves_nothing(void **state)
 	assert_int_equal(proven(), TAKEOVER_DATA);
 }
 
-static void holder_that_does_not_vouch_proves_nothing(void **state)
+static void holder_that_does_not_vouch_proves_nothing(void **)
 {
-	(void)state;
 	conf.guards_count = 1;
 	until_asked();
 	lockd_answers("held");
@@ -44,9 +41,8 @@ static void holder_that_does_not_vouch_proves_nothing(void **state)
 	assert_int_equal(proven(), 0);
 }
 
-static void cut_ends_when_it_is_no_longer_wanted(void **state)
+static void cut_ends_when_it_is_no_longer_wanted(void **)
 {
-	(void)state;
 	conf.nodes[2].has_power = 1;
 	until_asked();
 	assert_false(world.fencer_is_killed);
@@ -55,9 +51,8 @@ static void cut_ends_when_it_is_no_longer_wanted(void **state)
 	assert_true(world.fencer_is_killed);
 }
 
-static void killed_fencer_proves_nothing(void **state)
+static void killed_fencer_proves_nothing(void **)
 {
-	(void)state;
 	conf.nodes[2].has_power = 1;
 	until_asked();
 	fencer_exits(-1);
@@ -72,9 +67,8 @@ static void killed_fencer_proves_nothing(void **state)
 	assert_int_equal(it.view->lost, 0);
 }
 
-static void cut_of_an_earlier_loss_spares_none(void **state)
+static void cut_of_an_earlier_loss_spares_none(void **)
 {
-	(void)state;
 	conf.nodes[2].has_power = 1;
 	until_asked();
 	world.ask.epoch -= 2;
@@ -82,11 +76,10 @@ static void cut_of_an_earlier_loss_spares_none(void **state)
 	assert_false(proof_was_cut(&it, 2));
 }
 
-static void cut_does_not_count_beyond_a_missed_view(void **state)
+static void cut_does_not_count_beyond_a_missed_view(void **)
 {
 	static struct view view;
 
-	(void)state;
 	conf.nodes[2].has_power = 1;
 	until_asked();
 	proof_answered(&it, &world.ask, PROOF_PROVEN, NULL);
@@ -100,11 +93,10 @@ static void cut_does_not_count_beyond_a_missed_view(void **state)
 	}
 }
 
-static void power_stays_off_while_another_cut_waits(void **state)
+static void power_stays_off_while_another_cut_waits(void **)
 {
 	child_done off_ends;
 
-	(void)state;
 	conf.nodes[2].has_power = conf.powers_on = 1;
 	until_asked();
 	off_ends = world.fencer_ends;
@@ -113,9 +105,8 @@ static void power_stays_off_while_another_cut_waits(void **state)
 	assert_true(!world.fencer_ends || world.fencer_ends == off_ends);
 }
 
-static void ejected_member_has_not_halted_clean(void **state)
+static void ejected_member_has_not_halted_clean(void **)
 {
-	(void)state;
 	time_passes(3 * MEMBER_MS);
 	assert_true(memory.member_since);
 	memory.is_ejected = 1;
@@ -144,34 +135,30 @@ static int halt_fails_for_a_lease_at(unsigned ms)
 	return node_halt_check(&it, &err) != 0;
 }
 
-static void halt_fails_while_a_silent_member_may_have_a_lease(void **state)
+static void halt_fails_while_a_silent_member_may_have_a_lease(void **)
 {
-	(void)state;
 	assert_true(halt_fails_for_a_lease_at(timing_view_claim_ms(MEMBER_MS) -
 					      timing_lease_ms(MEMBER_MS) + 2 * STEP_MS));
 	node_halt(&it, 1);
 }
 
-static void lease_that_has_run_out_holds_up_no_halt(void **state)
+static void lease_that_has_run_out_holds_up_no_halt(void **)
 {
-	(void)state;
 	assert_false(halt_fails_for_a_lease_at(STEP_MS));
 }
 
-static void heir_knows_the_bounds_that_were_named(void **state)
+static void heir_knows_the_bounds_that_were_named(void **)
 {
-	(void)state;
 	memory.first = memory.incarnation = 7;
 	memory.named_bounds.reset_ms = 1234;
 	time_passes(STEP_MS);
 	assert_int_equal(it.node.views.config.named_bounds.reset_ms, 1234);
 }
 
-static void heir_knows_what_rests_on_the_former_lease(void **state)
+static void heir_knows_what_rests_on_the_former_lease(void **)
 {
 	const mono_t until = mono_add_ms(now, MEMBER_MS);
 
-	(void)state;
 	memory.first = memory.incarnation = 7;
 	memory.lease.until = until;
 	memory.addresses_kept_until = MONO_NEVER;
@@ -180,9 +167,8 @@ static void heir_knows_what_rests_on_the_former_lease(void **state)
 	assert_true(mono_is_never(it.node.addresses_kept_until));
 }
 
-static void ejection_is_no_cut(void **state)
+static void ejection_is_no_cut(void **)
 {
-	(void)state;
 	conf.nodes[2].has_power = 1;
 	until_asked();
 	world.ask.means = TAKEOVER_RESERVATION;
@@ -193,11 +179,10 @@ static void ejection_is_no_cut(void **state)
 	assert_true(proof_was_cut(&it, 2));
 }
 
-static void watchdog_counts_from_the_start_of_the_lease(void **state)
+static void watchdog_counts_from_the_start_of_the_lease(void **)
 {
 	struct view_action lease;
 
-	(void)state;
 	conf.watchdog_ms = 1000;
 	time_passes(3 * MEMBER_MS);
 	lease = (struct view_action){ .since = mono_add_ms(it.lease.until,
@@ -210,11 +195,10 @@ static void watchdog_counts_from_the_start_of_the_lease(void **state)
 }
 
 /* The heir registers stop_by anew, and watchdogd takes none that is more than a deadline ahead. */
-static void shorter_deadline_is_one_that_an_heir_can_take_over(void **state)
+static void shorter_deadline_is_one_that_an_heir_can_take_over(void **)
 {
 	struct view_action lease;
 
-	(void)state;
 	conf.watchdog_ms = 1000;
 	conf.stop_ms = 60000;
 	time_passes(3 * MEMBER_MS);
@@ -228,9 +212,8 @@ static void shorter_deadline_is_one_that_an_heir_can_take_over(void **state)
 	assert_int_equal(world.at_goodbye.stop_by.ns, lease.stop_by.ns);
 }
 
-static void idle_node_takes_no_dependant(void **state)
+static void idle_node_takes_no_dependant(void **)
 {
-	(void)state;
 	time_passes(3 * MEMBER_MS);
 	assert_int_equal(lease_attach(&it, "db", &world.applied), 0);
 	lease_detach(&it, "db");
@@ -238,9 +221,8 @@ static void idle_node_takes_no_dependant(void **state)
 	assert_int_equal(lease_attach(&it, "db", &world.applied), RC_STATE);
 }
 
-static void each_guarded_lock_is_asked_for(void **state)
+static void each_guarded_lock_is_asked_for(void **)
 {
-	(void)state;
 	conf.guards[1].lock = conf.guards[2].lock = "web";
 	conf.guards_count = 3;
 	until_asked();
@@ -249,39 +231,35 @@ static void each_guarded_lock_is_asked_for(void **state)
 	assert_int_equal(world.asked_epoch, world.ask.epoch);
 }
 
-static void member_has_not_halted_clean(void **state)
+static void member_has_not_halted_clean(void **)
 {
-	(void)state;
 	memory.has_halted_clean = 1;
 	time_passes(3 * MEMBER_MS);
 	assert_false(memory.has_halted_clean);
 }
 
-static void heir_keeps_the_deadline_of_the_watchdog(void **state)
+static void heir_keeps_the_deadline_of_the_watchdog(void **)
 {
 	uint32_t watchdog_ms;
 
-	(void)state;
 	conf.watchdog_ms = memory.armed_ms = 9000;
 	memory.lease.stop_by = mono_add_ms(now, 1000);
 	assert_int_equal(lease_prepare(&it, &watchdog_ms, &world.applied), 0);
 	assert_int_equal(world.watchdog_due.ns, memory.lease.stop_by.ns);
 }
 
-static void heir_waits_for_a_deadline_that_it_cannot_take_over(void **state)
+static void heir_waits_for_a_deadline_that_it_cannot_take_over(void **)
 {
 	uint32_t watchdog_ms;
 
-	(void)state;
 	conf.watchdog_ms = memory.armed_ms = 9000;
 	memory.member_since = 1;
 	world.watchdog_refuses = 1;
 	assert_int_equal(lease_prepare(&it, &watchdog_ms, &world.applied), RC_STATE);
 }
 
-static void slower_watchdog_that_still_fits_is_left_to_an_heir(void **state)
+static void slower_watchdog_that_still_fits_is_left_to_an_heir(void **)
 {
-	(void)state;
 	conf.watchdog_ms = 1000;
 	time_passes(3 * MEMBER_MS);
 	assert_false(it.is_outdated);
@@ -290,9 +268,8 @@ static void slower_watchdog_that_still_fits_is_left_to_an_heir(void **state)
 	assert_true(it.is_outdated);
 }
 
-static void power_proves_after_the_drain(void **state)
+static void power_proves_after_the_drain(void **)
 {
-	(void)state;
 	conf.nodes[2].has_power = 1;
 	until_asked();
 	fencer_exits(0);
@@ -303,11 +280,10 @@ static void power_proves_after_the_drain(void **state)
 }
 
 /* The node may have returned in between, in views that we have missed. */
-static void proof_counts_in_its_view_only(void **state)
+static void proof_counts_in_its_view_only(void **)
 {
 	static struct view later;
 
-	(void)state;
 	conf.guards_count = 1;
 	until_asked();
 	lockd_answers("excluded");
@@ -361,9 +337,8 @@ static void arbiter_answers_no_later_incarnation(void **state)
 	assert_int_equal(it.node.now.ns, stepped_at.ns);
 }
 
-static void lease_ends_if_the_watchdog_resets_nothing(void **state)
+static void lease_ends_if_the_watchdog_resets_nothing(void **)
 {
-	(void)state;
 	conf.watchdog_ms = 1000;
 	time_passes(3 * MEMBER_MS);
 	world.watchdog_is_harmless = 1;
@@ -372,9 +347,8 @@ static void lease_ends_if_the_watchdog_resets_nothing(void **state)
 }
 
 /* A kill may come at any moment. A deadline that nobody knows of resets a healthy node. */
-static void heir_would_know_each_client_of_the_watchdog(void **state)
+static void heir_would_know_each_client_of_the_watchdog(void **)
 {
-	(void)state;
 	conf.watchdog_ms = 1000;
 	time_passes(3 * MEMBER_MS);
 	assert_true(memory.armed_ms);
@@ -383,9 +357,8 @@ static void heir_would_know_each_client_of_the_watchdog(void **state)
 		assert_string_equal(memory.owed[i], "");
 }
 
-static void heir_without_its_deadline_says_no_goodbye(void **state)
+static void heir_without_its_deadline_says_no_goodbye(void **)
 {
-	(void)state;
 	memory.armed_ms = 9000;
 	strcpy(memory.owed[0], "clusterd-1-11000.1");
 	lease_part.tick(&it, now);
@@ -395,9 +368,8 @@ static void heir_without_its_deadline_says_no_goodbye(void **state)
 	assert_int_equal(world.goodbyes, 1);
 }
 
-static void lease_ends_if_the_watchdog_refuses(void **state)
+static void lease_ends_if_the_watchdog_refuses(void **)
 {
-	(void)state;
 	conf.watchdog_ms = 1000;
 	time_passes(3 * MEMBER_MS);
 	assert_true(it.lease.is_held);
@@ -407,9 +379,8 @@ static void lease_ends_if_the_watchdog_refuses(void **state)
 	assert_false(it.lease.is_held);
 }
 
-static void lease_ends_if_the_watchdog_is_slower_than_published(void **state)
+static void lease_ends_if_the_watchdog_is_slower_than_published(void **)
 {
-	(void)state;
 	conf.watchdog_ms = 1000;
 	time_passes(3 * MEMBER_MS);
 	world.watchdog_late_ms = 1;
@@ -417,9 +388,8 @@ static void lease_ends_if_the_watchdog_is_slower_than_published(void **state)
 	assert_false(it.lease.is_held);
 }
 
-static void cores_get_the_times_of_the_configuration(void **state)
+static void cores_get_the_times_of_the_configuration(void **)
 {
-	(void)state;
 	conf.watchdog_ms = 7000;
 	conf.stop_ms = 1500;
 	conf.drift_ppm = 300;
@@ -433,9 +403,8 @@ static void cores_get_the_times_of_the_configuration(void **state)
 	assert_int_equal(it.node.takeover.config.drain_ms, DRAIN_MS);
 }
 
-static void policy_suicide_makes_the_lease_fatal(void **state)
+static void policy_suicide_makes_the_lease_fatal(void **)
 {
-	(void)state;
 	conf.watchdog_ms = 1000;
 	conf.policy = CLUSTER_SUICIDE;
 	time_passes(3 * MEMBER_MS);
@@ -443,17 +412,15 @@ static void policy_suicide_makes_the_lease_fatal(void **state)
 	memory.lease.is_fatal = 0; /* or the incarnation would not end */
 }
 
-static void store_needs_its_witnesses_after_a_halt(void **state)
+static void store_needs_its_witnesses_after_a_halt(void **)
 {
-	(void)state;
 	memory.first = 0;
 	time_passes(3 * MEMBER_MS);
 	assert_false(it.node.store.is_trusted);
 }
 
-static void frozen_lease_ends_though_the_watchdog_refuses(void **state)
+static void frozen_lease_ends_though_the_watchdog_refuses(void **)
 {
-	(void)state;
 	conf.watchdog_ms = 1000;
 	time_passes(3 * MEMBER_MS);
 	memory.lease.stop_by = MONO_NEVER;
@@ -467,11 +434,10 @@ static void put_done(void *context, int rc)
 	*(int *)context = rc;
 }
 
-static void entry_is_acknowledged_when_it_is_saved(void **state)
+static void entry_is_acknowledged_when_it_is_saved(void **)
 {
 	static int rc = 1;
 
-	(void)state;
 	time_passes(3 * MEMBER_MS);
 	world.disk_hangs = 1;
 	assert_int_equal(log_put(&it, KEY_PAUSED, "", 1, put_done, &rc), 0);
@@ -482,11 +448,10 @@ static void entry_is_acknowledged_when_it_is_saved(void **state)
 	assert_int_equal(rc, 0);
 }
 
-static void entry_of_a_former_coordinator_is_not_acknowledged(void **state)
+static void entry_of_a_former_coordinator_is_not_acknowledged(void **)
 {
 	static int rc = 1;
 
-	(void)state;
 	time_passes(3 * MEMBER_MS);
 	world.disk_hangs = 1;
 	assert_int_equal(log_put(&it, KEY_PAUSED, "", 1, put_done, &rc), 0);
@@ -497,9 +462,8 @@ static void entry_of_a_former_coordinator_is_not_acknowledged(void **state)
 	assert_int_equal(rc, RC_TIMEOUT);
 }
 
-static void file_that_is_older_than_in_this_boot_is_given_up(void **state)
+static void file_that_is_older_than_in_this_boot_is_given_up(void **)
 {
-	(void)state;
 	world.image.version.generation--;
 	time_passes(STEP_MS);
 	assert_true(world.was_rolled_back);
@@ -511,12 +475,11 @@ static void file_that_is_older_than_in_this_boot_is_given_up(void **state)
 	assert_int_equal(node_check(&it, &world.applied), 0);
 }
 
-static void locks_need_the_disk_of_the_view_and_a_proven_past(void **state)
+static void locks_need_the_disk_of_the_view_and_a_proven_past(void **)
 {
 	static const struct cluster_arbiter disk = { .kind = CLUSTER_DISK };
 	static struct view view;
 
-	(void)state;
 	time_passes(3 * MEMBER_MS);
 	view = *it.view;
 	it.view = &view;
@@ -546,9 +509,8 @@ static void locks_need_the_disk_of_the_view_and_a_proven_past(void **state)
 	assert_non_null(strstr(why_closed(), "former boot"));
 }
 
-static void lost_node_stays_and_keeps_its_times(void **state)
+static void lost_node_stays_and_keeps_its_times(void **)
 {
-	(void)state;
 	configured();
 	assert_non_null(strstr(apply(HEAD "FENCE_TIMEOUT 60\n" N1), "n2 cannot be removed"));
 	assert_non_null(strstr(apply(HEAD "FENCE_TIMEOUT 50\n" N1 N2), "cannot be lowered"));
@@ -564,12 +526,11 @@ static void packaged_allows(void)
 	json_decref(answer);
 }
 
-static void verdict_on_guards_counts_for_its_version_only(void **state)
+static void verdict_on_guards_counts_for_its_version_only(void **)
 {
 	static struct cluster_conf next;
 	struct err err;
 
-	(void)state;
 	next = conf;
 	next.guards_count = 1;
 	next.guards[0].url = "/dev/sdx";
@@ -582,9 +543,8 @@ static void verdict_on_guards_counts_for_its_version_only(void **state)
 	assert_int_equal(packages_part.allows(&it, &next, &err), 0);
 }
 
-static void configuration_is_written_when_it_is_committed(void **state)
+static void configuration_is_written_when_it_is_committed(void **)
 {
-	(void)state;
 	configured();
 	assert_int_equal(node_confirm(&it, it.view->epoch, 2), 0);
 	time_passes(10 * MEMBER_MS);
@@ -610,12 +570,11 @@ static void lockd_finds(nodes_t found)
 }
 
 /* S12: without one, that node may hold its locks on another disk. */
-static void locks_need_a_record_of_each_lost_node(void **state)
+static void locks_need_a_record_of_each_lost_node(void **)
 {
 	static const struct cluster_arbiter disk = { .kind = CLUSTER_DISK };
 	static struct view view;
 
-	(void)state;
 	time_passes(3 * MEMBER_MS);
 	view = *it.view;
 	it.view = &view;
@@ -640,11 +599,10 @@ static void lockd_reports(int is_resting, int is_wanted)
 }
 
 /* S4: a lockd that stops wants no lease, but its command may still run. */
-static void lockd_stays_attached_while_a_command_is_left(void **state)
+static void lockd_stays_attached_while_a_command_is_left(void **)
 {
 	struct err err;
 
-	(void)state;
 	configured();
 	assert_int_equal(lease_attach(&it, "lockd", &err), 0);
 	lockd_reports(1, 0);
@@ -658,11 +616,10 @@ static void lockd_stays_attached_while_a_command_is_left(void **state)
 }
 
 /* S12 */
-static void lock_disks_are_confirmed_by_an_answer_of_this_stay(void **state)
+static void lock_disks_are_confirmed_by_an_answer_of_this_stay(void **)
 {
 	uint64_t former;
 
-	(void)state;
 	configured();
 	time_passes(5000);
 	same_disks_written(0);
@@ -699,13 +656,12 @@ static int shows_twin(unsigned ms, int we_write, int64_t id)
 }
 
 /* S12 */
-static void member_that_writes_unseen_shows_a_twin(void **state)
+static void member_that_writes_unseen_shows_a_twin(void **)
 {
 	enum { ID = 7, LOCKD_LEASE_MS = 5 * MEMBER_MS, LONG_MS = 10 * MEMBER_MS };
 	const struct view *own;
 	struct view view;
 
-	(void)state;
 	configured();
 	own = it.view;
 	view = *own;
@@ -729,9 +685,8 @@ static void member_that_writes_unseen_shows_a_twin(void **state)
 	assert_false(shows_twin(STEP_MS, 1, ID));
 }
 
-static void lockd_is_told_the_lease_as_it_is(void **state)
+static void lockd_is_told_the_lease_as_it_is(void **)
 {
-	(void)state;
 	configured();
 	lockd_reports(1, 1);
 	assert_int_equal(world.told_until.ns, it.lease.until.ns);

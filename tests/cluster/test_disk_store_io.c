@@ -20,10 +20,9 @@ static struct {
 	void *context;
 } asked;
 
-int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done *done,
-		 void *context, struct err *err)
+int rpc_link_ask(struct rpc_link *link, const char *op, json_t *, rpc_done *done, void *context,
+		 struct err *)
 {
-	(void)fields, (void)err;
 	assert_string_equal(op, "stores");
 	asked.link = link;
 	asked.done = done;
@@ -31,16 +30,13 @@ int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done
 	return 0;
 }
 
-void node_arbiter_done(struct clusterd *daemon, uint64_t identity, int rc,
-		       const struct paxos_block *blocks)
+void node_arbiter_done(struct clusterd *, uint64_t, int, const struct paxos_block *)
 {
-	(void)daemon, (void)identity, (void)rc, (void)blocks;
 	fail();
 }
 
-const char *clusterd_list(const struct clusterd *daemon, nodes_t nodes, struct clusterd_list *list)
+const char *clusterd_list(const struct clusterd *, nodes_t, struct clusterd_list *)
 {
-	(void)daemon, (void)nodes, (void)list;
 	return "b";
 }
 
@@ -55,7 +51,7 @@ static void lockd_tells(const char *identity)
 	json_decref(answer);
 }
 
-static void disk_is_in_doubt_until_the_next_lockd_names_it(void **state)
+static void disk_is_in_doubt_until_the_next_lockd_names_it(void **)
 {
 	static const struct cluster_arbiter disk = { .kind = CLUSTER_DISK };
 	static struct cluster_conf conf = { .disks_count = 1, .nodes[1].disks[0] = "/disk" };
@@ -63,7 +59,6 @@ static void disk_is_in_doubt_until_the_next_lockd_names_it(void **state)
 	struct clusterd_arbiter *arbiter = &daemon.arbiters[0];
 	struct err err = { 0 };
 
-	(void)state;
 	arbiter->conf = &disk;
 	assert_int_equal(disk_store_part.begin(&daemon, &err), 0);
 	lockd_tells("77");

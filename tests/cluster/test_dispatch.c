@@ -152,11 +152,10 @@ static void create(nodes_t nodes)
 	assert_int_equal(view_of(first)->replicas, nodes);
 }
 
-static void node_of_a_deleted_cluster_overthrows_nobody(void **state)
+static void node_of_a_deleted_cluster_overthrows_nobody(void **)
 {
 	uint16_t creation;
 
-	(void)state;
 	create(ALL);
 	for (unsigned i = 0; i < 4; i++) {
 		boot(3, ALL, 0);
@@ -179,9 +178,8 @@ static void node_of_a_deleted_cluster_overthrows_nobody(void **state)
 }
 
 /* n2 and n3 are a quorum of their last view, and each other's witnesses. */
-static void deleted_cluster_does_not_start_beside_the_new_one(void **state)
+static void deleted_cluster_does_not_start_beside_the_new_one(void **)
 {
-	(void)state;
 	create(ALL);
 	create(1);
 	boot(1, ALL, MEMBER_MS);
@@ -194,11 +192,10 @@ static void deleted_cluster_does_not_start_beside_the_new_one(void **state)
 	assert_true(machines[2].node.views.is_quorate);
 }
 
-static void restored_memory_ends_when_it_hears_a_peer(void **state)
+static void restored_memory_ends_when_it_hears_a_peer(void **)
 {
 	static struct machine snapshot;
 
-	(void)state;
 	create(3);
 	snapshot = machines[1];
 	seconds_pass(40);
@@ -209,9 +206,8 @@ static void restored_memory_ends_when_it_hears_a_peer(void **state)
 	assert_false(machines[2].node.has_ended);
 }
 
-static void old_configuration_proves_nothing(void **state)
+static void old_configuration_proves_nothing(void **)
 {
-	(void)state;
 	create(ALL);
 	machines[1].node.has_old_config = 1;
 	machines[3].is_on = 0;
@@ -223,9 +219,8 @@ static void old_configuration_proves_nothing(void **state)
 	assert_int_equal(view_of(1)->lost, 0);
 }
 
-static void node_that_is_being_removed_is_not_admitted(void **state)
+static void node_that_is_being_removed_is_not_admitted(void **)
 {
-	(void)state;
 	create(ALL);
 	dispatch_leave(&machines[2].node, now);
 	dispatch_leave(&machines[3].node, now);
@@ -240,9 +235,8 @@ static void node_that_is_being_removed_is_not_admitted(void **state)
 }
 
 /* The view that admits it gives it half of the votes. */
-static void newcomer_that_leaves_waits_for_the_claim(void **state)
+static void newcomer_that_leaves_waits_for_the_claim(void **)
 {
-	(void)state;
 	create(ALL);
 	dispatch_leave(&machines[2].node, now);
 	dispatch_leave(&machines[3].node, now);
@@ -283,9 +277,8 @@ static void all_start_without_a_loss(void)
 		view_of(1)->lost | machines[1].proven | machines[2].proven | machines[3].proven, 0);
 }
 
-static void halt_at_any_moment_of_a_start_loses_nobody(void **state)
+static void halt_at_any_moment_of_a_start_loses_nobody(void **)
 {
-	(void)state;
 	for (unsigned round = 0; round < sim_runs(3 * NODES); round++)
 		for (unsigned ms = 0; ms < 2 * MEMBER_MS; ms += STEP_MS) {
 			create(ALL);
@@ -313,9 +306,8 @@ static void heir_start(unsigned self)
 		dispatch_start(&it->node, now, &config, it->node.ops, it, it->file, it->bytes), 0);
 }
 
-static void halt_at_any_moment_of_a_restart_loses_nobody(void **state)
+static void halt_at_any_moment_of_a_restart_loses_nobody(void **)
 {
-	(void)state;
 	for (unsigned round = 0; round < 2 * NODES; round++)
 		for (unsigned ms = 0; ms < MEMBER_MS; ms += STEP_MS) {
 			create(ALL);
@@ -326,9 +318,8 @@ static void halt_at_any_moment_of_a_restart_loses_nobody(void **state)
 		}
 }
 
-static void store_that_cannot_be_saved_admits_nobody(void **state)
+static void store_that_cannot_be_saved_admits_nobody(void **)
 {
-	(void)state;
 	create(ALL);
 	dispatch_leave(&machines[2].node, now);
 	dispatch_leave(&machines[3].node, now);
@@ -345,9 +336,8 @@ static void store_that_cannot_be_saved_admits_nobody(void **state)
 }
 
 /* It may have gone on by an override, and have removed the two. */
-static void timeout_gives_up_no_node_that_is_seen_on_disk(void **state)
+static void timeout_gives_up_no_node_that_is_seen_on_disk(void **)
 {
-	(void)state;
 	create(ALL);
 	machines[1].is_on = 0;
 	boot(2, ALL, 5000);
@@ -360,11 +350,10 @@ static void timeout_gives_up_no_node_that_is_seen_on_disk(void **state)
 	assert_true(machines[2].node.views.is_quorate);
 }
 
-static void bounds_stay_wide_while_a_watchdog_refuses_the_new_lease(void **state)
+static void bounds_stay_wide_while_a_watchdog_refuses_the_new_lease(void **)
 {
 	uint32_t before;
 
-	(void)state;
 	create(ALL);
 	before = view_of(1)->bounds.reset_ms;
 	machines[3].refuses_leases = 1;
@@ -379,11 +368,10 @@ static void bounds_stay_wide_while_a_watchdog_refuses_the_new_lease(void **state
 	assert_true(view_of(1)->bounds.reset_ms < before);
 }
 
-static void old_configuration_yields_to_a_new_one_only(void **state)
+static void old_configuration_yields_to_a_new_one_only(void **)
 {
 	uint64_t epoch;
 
-	(void)state;
 	create(ALL);
 	epoch = view_of(1)->epoch;
 	FOR_EACH_NODE (n, ALL)
@@ -402,9 +390,8 @@ static void old_configuration_yields_to_a_new_one_only(void **state)
 	assert_int_equal(view_of(1)->lost, 0);
 }
 
-static void used_up_era_leads_into_the_next(void **state)
+static void used_up_era_leads_into_the_next(void **)
 {
-	(void)state;
 	create(ALL);
 	FOR_EACH_NODE (n, ALL) {
 		struct machine *it = &machines[n];
@@ -443,9 +430,8 @@ static int peer_vouches(unsigned ahead)
 }
 
 /* Its view may name witnesses that ours does not. */
-static void peer_with_a_later_view_is_no_witness(void **state)
+static void peer_with_a_later_view_is_no_witness(void **)
 {
-	(void)state;
 	assert_true(peer_vouches(0));
 	assert_false(peer_vouches(1));
 }
@@ -456,9 +442,8 @@ static int append_at(mono_t at)
 			       &(struct log_entry){ .key = 1, .value = (const uint8_t *)"" });
 }
 
-static void append_needs_quorum_and_a_lease(void **state)
+static void append_needs_quorum_and_a_lease(void **)
 {
-	(void)state;
 	create(ALL);
 	assert_int_equal(append_at(now), 0);
 	/* It wakes late, and has not yet noticed the end of its lease. */
@@ -469,11 +454,10 @@ static void append_needs_quorum_and_a_lease(void **state)
 	assert_int_equal(append_at(now), RC_STATE);
 }
 
-static void calm_node_wakes_only_for_its_heartbeats(void **state)
+static void calm_node_wakes_only_for_its_heartbeats(void **)
 {
 	const struct dispatch *node = &machines[1].node;
 
-	(void)state;
 	channels = 2;
 	create(node_bit(1) | node_bit(2));
 	/* The peer beats shortly after us. */

@@ -17,7 +17,7 @@ static const mono_t early = { 1 }, until = { 2 }, stop_by = { 3 };
 
 enum policy { STOP, FREEZE, SUICIDE };
 
-static void each_case_has_its_verdict(void **state)
+static void each_case_has_its_verdict(void **)
 {
 	/* clang-format off */
 	static const struct {
@@ -43,7 +43,6 @@ static void each_case_has_its_verdict(void **state)
 	};
 	/* clang-format on */
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
 		struct lease_core core = { 0 };
 		struct lease_verdict verdict;
@@ -61,11 +60,10 @@ static void each_case_has_its_verdict(void **state)
 	}
 }
 
-static void nobody_attaches_without_a_lease(void **state)
+static void nobody_attaches_without_a_lease(void **)
 {
 	struct lease_core core = { 0 };
 
-	(void)state;
 	assert_int_equal(lease_core_attach(&core, early, "db"), RC_STATE);
 	lease_core_renew(&core, until, stop_by, 0);
 	assert_int_equal(lease_core_attach(&core, until, "db"), RC_STATE);
@@ -80,11 +78,10 @@ static void nobody_attaches_without_a_lease(void **state)
 	assert_true(lease_core_judge(&core, early).is_over);
 }
 
-static void names_are_bounded(void **state)
+static void names_are_bounded(void **)
 {
 	struct lease_core core = { 0 };
 
-	(void)state;
 	lease_core_renew(&core, until, stop_by, 0);
 	assert_int_equal(lease_core_attach(&core, early, ""), RC_CONFIG);
 	assert_int_equal(lease_core_attach(&core, early, "a b"), RC_CONFIG);

@@ -48,9 +48,8 @@ static int chunk_pass(void)
 	return 1;
 }
 
-static int fill(void **state)
+static int fill(void **)
 {
-	(void)state;
 	memset(&one, 0, sizeof one);
 	memset(&two, 0, sizeof two);
 	log_core_init(&one, 1, 2000);
@@ -62,9 +61,8 @@ static int fill(void **state)
 	return 0;
 }
 
-static void full_log_can_be_changed_and_emptied(void **state)
+static void full_log_can_be_changed_and_emptied(void **)
 {
-	(void)state;
 	assert_int_equal(keys, LOG_BYTES_MAX / LOG_CHUNK_MAX - 1);
 	assert_int_equal(set(keys, LOG_VALUE_MAX), RC_CONFIG);
 	for (unsigned i = 0; i < 3 * keys; i++)
@@ -75,9 +73,8 @@ static void full_log_can_be_changed_and_emptied(void **state)
 }
 
 /* The copy holds long values that were emptied since, and does not learn so before it overflows. */
-static void copy_that_overflows_begins_again(void **state)
+static void copy_that_overflows_begins_again(void **)
 {
-	(void)state;
 	for (unsigned i = 1; i < keys; i++)
 		assert_true(chunk_pass());
 	assert_int_equal(two.log.bytes, 0);
@@ -95,12 +92,11 @@ static void copy_that_overflows_begins_again(void **state)
 
 /* The first chunks lack an entry that is superseded. The last one is older, and says that the entry
  * which supersedes it is not committed. A reader must still find the key. */
-static void late_chunk_hides_no_key(void **state)
+static void late_chunk_hides_no_key(void **)
 {
 	const struct report old = { .epoch = 1, .log = log_core_own_report(&one) };
 	struct log_chunk late;
 
-	(void)state;
 	assert_int_equal(set(0, LOG_VALUE_MAX), 0);
 	while (two.incoming.position.length < keys)
 		assert_true(chunk_pass());
@@ -112,19 +108,17 @@ static void late_chunk_hides_no_key(void **state)
 }
 
 /* It has put a value forward for the next view. */
-static void frozen_follower_takes_nothing(void **state)
+static void frozen_follower_takes_nothing(void **)
 {
-	(void)state;
 	two.is_frozen = 1;
 	assert_true(chunk_pass());
 	assert_int_equal(log_core_own_report(&two).received.epoch, 0);
 }
 
-static void heir_recalls_what_was_committed(void **state)
+static void heir_recalls_what_was_committed(void **)
 {
 	struct log_position committed = { 0 };
 
-	(void)state;
 	log_core_note(&one, &committed);
 	one.log.committed = 0;
 	log_core_recall(&one, (struct log_position){ committed.epoch + 1, committed.length });
@@ -134,23 +128,21 @@ static void heir_recalls_what_was_committed(void **state)
 }
 
 /* Rule 3: a node that has restarted receives the log again, and may have more than was committed. */
-static void shorter_copy_replaces_nothing(void **state)
+static void shorter_copy_replaces_nothing(void **)
 {
-	(void)state;
 	two.log.position = (struct log_position){ 1, keys + 1 };
 	while (chunk_pass())
 		assert_int_equal(two.log.position.length, keys + 1);
 }
 
 /* Rule 4: the former incarnation may have decided the next view, and then have lost its file. */
-static void only_the_named_incarnation_confirms(void **state)
+static void only_the_named_incarnation_confirms(void **)
 {
 	const struct view both = {
 		.epoch = 2, .members = 3, .replicas = 3, .coordinator = 1, .incarnations[2] = 7
 	};
 	struct report report = { .incarnation = 8, .epoch = 2, .log.saved = { 2, keys + 1 } };
 
-	(void)state;
 	log_core_view(&one, &both, 1);
 	assert_int_equal(set(0, 0), 0);
 	log_core_report(&one, 2, &report);
@@ -163,12 +155,11 @@ static void only_the_named_incarnation_confirms(void **state)
 }
 
 /* An override has gone back in history, so an index is committed a second time. */
-static void readers_hear_of_a_shorter_history(void **state)
+static void readers_hear_of_a_shorter_history(void **)
 {
 	struct view forced = view;
 	struct log_out out;
 
-	(void)state;
 	two.log.position = (struct log_position){ 1, keys + 5 };
 	two.told = keys + 5;
 	forced.epoch = VIEW_ERA_EPOCHS;
@@ -199,9 +190,8 @@ static int lend(void **state)
 	return 0;
 }
 
-static void borrowed_log_counts_only_when_whole(void **state)
+static void borrowed_log_counts_only_when_whole(void **)
 {
-	(void)state;
 	one.log.committed = 0; /* a follower may not know of any commit */
 	for (unsigned i = 1; i < keys; i++)
 		assert_true(chunk_pass());
@@ -210,9 +200,8 @@ static void borrowed_log_counts_only_when_whole(void **state)
 	assert_int_equal(two.log.position.length, keys);
 }
 
-static void borrower_begins_again_with_another_lender(void **state)
+static void borrower_begins_again_with_another_lender(void **)
 {
-	(void)state;
 	assert_true(chunk_pass());
 	log_core_borrow(&two, 1, 11);
 	assert_int_equal(two.incoming.position.length, 1);
@@ -221,9 +210,8 @@ static void borrower_begins_again_with_another_lender(void **state)
 	assert_int_equal(two.incoming.position.length, 0);
 }
 
-static void log_of_another_history_is_not_borrowed(void **state)
+static void log_of_another_history_is_not_borrowed(void **)
 {
-	(void)state;
 	one.log.position.epoch = VIEW_ERA_EPOCHS;
 	assert_true(chunk_pass());
 	assert_int_equal(two.incoming.position.length, 0);

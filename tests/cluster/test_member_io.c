@@ -13,25 +13,22 @@
 #include "cluster/member_io.h"
 #include "host/file.h"
 
-ssize_t file_read(const char *path, char *text, size_t size)
+ssize_t file_read(const char *, char *text, size_t size)
 {
-	(void)path;
 	return snprintf(text, size, "a file, and its checksum");
 }
 
-int folder_sync_of(const char *path)
+int folder_sync_of(const char *)
 {
-	(void)path;
 	return (int)mock();
 }
 
-int file_replace(const char *path, const char *text, size_t bytes)
+int file_replace(const char *, const char *, size_t)
 {
-	(void)path, (void)text, (void)bytes;
 	return -1;
 }
 
-static void file_of_a_killed_process_is_flushed_once(void **state)
+static void file_of_a_killed_process_is_flushed_once(void **)
 {
 	static uint8_t data[MEMBER_BYTES_MAX + 1];
 	uint32_t flushed = 0;
@@ -39,7 +36,6 @@ static void file_of_a_killed_process_is_flushed_once(void **state)
 	struct err err;
 	size_t bytes;
 
-	(void)state;
 	will_return(folder_sync_of, -1);
 	assert_int_equal(member_io_load(&io, data, &bytes, &err), RC_INTERNAL);
 	will_return(folder_sync_of, 0);

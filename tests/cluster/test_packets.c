@@ -42,17 +42,15 @@ static enum packet_fate hear(enum packet_kind kind, uint64_t session, uint64_t c
 #define MESSAGE(session, counter, fate)                                                            \
 	assert_int_equal(hear(PACKET_MESSAGE, session, counter, 0), PACKET_##fate)
 
-static int session_10_is_proven(void **state)
+static int session_10_is_proven(void **)
 {
-	(void)state;
 	event = (struct session_event){ .is_from_home = 1 };
 	session_core_init(&core, OWN, 1000, MEMBER_MS);
 	return hear(PACKET_ANSWER, 10, 5, 1000) != PACKET_ACCEPTED;
 }
 
-static void a_message_counts_once_on_each_channel(void **state)
+static void a_message_counts_once_on_each_channel(void **)
 {
-	(void)state;
 	MESSAGE(10, 4, STALE);
 	MESSAGE(10, 8, ACCEPTED);
 	MESSAGE(10, 6, ACCEPTED);
@@ -65,11 +63,10 @@ static void a_message_counts_once_on_each_channel(void **state)
 	MESSAGE(10, 8, ACCEPTED);
 }
 
-static void a_restart_is_heard_and_its_past_leaves_no_state(void **state)
+static void a_restart_is_heard_and_its_past_leaves_no_state(void **)
 {
 	uint8_t before[sizeof core];
 
-	(void)state;
 	MESSAGE(11, 1, STALE);
 	assert_int_equal(out.reply, PACKET_ASK);
 	PROOF(11, 2, ACCEPTED);
@@ -82,9 +79,8 @@ static void a_restart_is_heard_and_its_past_leaves_no_state(void **state)
 	assert_memory_equal(before, &core, sizeof core);
 }
 
-static void a_quick_reboot_waits_and_is_no_duplicate(void **state)
+static void a_quick_reboot_waits_and_is_no_duplicate(void **)
 {
-	(void)state;
 	PROOF(20, 1, STALE);
 	MESSAGE(10, 6, ACCEPTED); /* it was under way */
 	PROOF(20, 2, STALE);
@@ -92,9 +88,8 @@ static void a_quick_reboot_waits_and_is_no_duplicate(void **state)
 	PROOF(20, 3, ACCEPTED);
 }
 
-static void late_copies_keep_no_reboot_out(void **state)
+static void late_copies_keep_no_reboot_out(void **)
 {
-	(void)state;
 	MESSAGE(10, 8, ACCEPTED);
 	event.now = mono_add_ms(event.now, MEMBER_MS);
 	event.channel = 1;
@@ -103,27 +98,24 @@ static void late_copies_keep_no_reboot_out(void **state)
 }
 
 /* A device on one subnet can make a node send greetings there, and keep them. */
-static void hoarded_greetings_keep_no_reboot_out(void **state)
+static void hoarded_greetings_keep_no_reboot_out(void **)
 {
-	(void)state;
 	event.now = mono_add_ms(event.now, MEMBER_MS);
 	for (enum packet_kind kind = PACKET_MESSAGE + 1; kind < PACKET_KINDS; kind++)
 		hear(kind, 10, 100 + kind, 0);
 	PROOF(20, 1, ACCEPTED);
 }
 
-static void what_a_halted_node_has_missed_keeps_no_reboot_out(void **state)
+static void what_a_halted_node_has_missed_keeps_no_reboot_out(void **)
 {
-	(void)state;
 	event.now = mono_add_ms(event.now, MEMBER_MS);
 	session_core_ignore(&core, event.now);
 	MESSAGE(10, 6, STALE);
 	PROOF(20, 1, ACCEPTED);
 }
 
-static void a_duplicate_displaces_nobody(void **state)
+static void a_duplicate_displaces_nobody(void **)
 {
-	(void)state;
 	PROOF(20, 1, STALE);
 	assert_true(out.ask_home);
 	PROOF(10, 6, ACCEPTED);
@@ -136,9 +128,8 @@ static void a_duplicate_displaces_nobody(void **state)
 	PROOF(20, 4, STALE);
 }
 
-static void a_copy_of_the_same_boot_gives_way(void **state)
+static void a_copy_of_the_same_boot_gives_way(void **)
 {
-	(void)state;
 	PROOF(11, 1, ACCEPTED);
 	PROOF(10, 6, ACCEPTED);
 	PROOF(11, 2, STALE);
@@ -146,16 +137,15 @@ static void a_copy_of_the_same_boot_gives_way(void **state)
 	PROOF(11, 3, DUPLICATE);
 }
 
-static void a_refusal_is_for_one_session(void **state)
+static void a_refusal_is_for_one_session(void **)
 {
-	(void)state;
 	hear(PACKET_REFUSE, 10, 6, OWN + 1);
 	assert_false(out.is_refused);
 	hear(PACKET_REFUSE, 10, 7, OWN);
 	assert_true(out.is_refused);
 }
 
-static void every_bit_is_sealed(void **state)
+static void every_bit_is_sealed(void **)
 {
 	struct packet got, sent = { .kind = PACKET_ASK, .from = 1, .session = 3, .challenge = 7 };
 	struct packet_place place = { 1, 2, 3, { 10, 0, 0, 1 } },
@@ -167,7 +157,6 @@ static void every_bit_is_sealed(void **state)
 	struct ring ring;
 	size_t bytes;
 
-	(void)state;
 	ring_first(&ring, (uint8_t[RING_KEY_BYTES]){ 0 });
 	bytes = packet_seal(data, ring.keys, &place, &sent);
 	assert_int_equal(packet_open(data, bytes, &ring, &relayed, &got), PACKET_FORGED);
@@ -187,12 +176,11 @@ static void every_bit_is_sealed(void **state)
 	assert_true(PACKET_BYTES_MAX + 48 <= 1400);
 }
 
-static void frames_of_all_lengths_arrive_unless_damaged(void **state)
+static void frames_of_all_lengths_arrive_unless_damaged(void **)
 {
 	uint8_t packet[PACKET_BYTES_MAX], frame[FRAME_BYTES_MAX];
 	struct frame_reader reader = { 0 };
 
-	(void)state;
 	for (size_t size = 1; size <= sizeof packet; size++) {
 		size_t bytes = frame_out(frame, memset(packet, size % 7 != 0, size), size);
 		int got = 0;

@@ -19,9 +19,8 @@
 static struct memory_restart noted;
 static struct err err;
 
-struct memory_restart memory_restart(const char *socket)
+struct memory_restart memory_restart(const char *)
 {
-	(void)socket;
 	return noted;
 }
 
@@ -45,17 +44,15 @@ static void has_ended_by(int number)
 	assert_int_equal(WTERMSIG(status), number);
 }
 
-static void stand_in_is_relieved(void **state)
+static void stand_in_is_relieved(void **)
 {
-	(void)state;
 	stand_in_fork(SIG_DFL);
 	assert_int_equal(stand_in_relieve("", &err), 0);
 	has_ended_by(SIGUSR1);
 }
 
-static void stranger_with_its_number_is_spared(void **state)
+static void stranger_with_its_number_is_spared(void **)
 {
-	(void)state;
 	stand_in_fork(SIG_DFL);
 	noted.stand_in.start--;
 	assert_int_equal(stand_in_relieve("", &err), 0);
@@ -64,11 +61,10 @@ static void stranger_with_its_number_is_spared(void **state)
 }
 
 /* The last test: its signal stays pending. */
-static void halt_is_passed_on(void **state)
+static void halt_is_passed_on(void **)
 {
 	sigset_t term;
 
-	(void)state;
 	stand_in_fork(SIG_IGN);
 	sigemptyset(&term);
 	sigaddset(&term, SIGTERM);

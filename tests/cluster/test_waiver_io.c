@@ -31,46 +31,41 @@ json_t *clusterd_awaited(void)
 	return awaited;
 }
 
-const char *clusterd_name(const struct clusterd *daemon, unsigned node)
+const char *clusterd_name(const struct clusterd *, unsigned)
 {
-	(void)daemon, (void)node;
 	return "b";
 }
 
-void clusterd_call_pass(struct rpc_call *call, struct rpc_link *link, json_t *fields)
+void clusterd_call_pass(struct rpc_call *, struct rpc_link *, json_t *)
 {
-	(void)call, (void)link, (void)fields;
 	fail();
 }
 
-int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
-		 void *context, struct err *err)
+int clusterd_ask(struct clusterd *, const char *, json_t *fields, rpc_done *done, void *context,
+		 struct err *)
 {
-	(void)daemon, (void)op, (void)err;
 	json_decref(fields);
 	peer_answers = done;
 	question = context;
 	return 0;
 }
 
-int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done *done,
-		 void *context, struct err *err)
+int rpc_link_ask(struct rpc_link *, const char *op, json_t *fields, rpc_done *, void *,
+		 struct err *)
 {
-	(void)link, (void)done, (void)context, (void)err;
 	assert_string_equal(op, "waived");
 	told = fields;
 	return 0;
 }
 
 /* The member may have claimed the lock anew while its answer was on the way. */
-static void waiver_is_as_old_as_its_question(void **state)
+static void waiver_is_as_old_as_its_question(void **)
 {
 	static struct view view;
 	static struct clusterd daemon = { .view = &view };
 	const mono_t asked_at = mono_add_ms(now, 5000);
 	json_t *answer = json_pack("{s:[s]}", "names", "db");
 
-	(void)state;
 	view.members = node_bit(2);
 	awaited = json_pack("{s:i}", "db", 2);
 	now = asked_at;

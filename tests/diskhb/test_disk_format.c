@@ -316,18 +316,16 @@ static void seal(uint8_t block[RECORD_BYTES])
 		block[RECORD_CRC_AT + i] = (uint8_t)(crc >> (8 * i));
 }
 
-static void crc_has_its_check_value(void **state)
+static void crc_has_its_check_value(void **)
 {
-	(void)state;
 	assert_int_equal(crc32c("123456789", 9), 0xe3069283);
 	assert_int_equal(crc32c("", 0), 0);
 	/* RFC 3720, B.4: 32 bytes of zeros. */
 	assert_int_equal(crc32c((const uint8_t[32]){ 0 }, 32), 0x8a9136aa);
 }
 
-static void every_record_has_its_golden_bytes(void **state)
+static void every_record_has_its_golden_bytes(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < KINDS; i++) {
 		uint8_t golden[RECORD_BYTES], block[RECORD_BYTES];
 		union any_record record = { 0 };
@@ -343,9 +341,8 @@ static void every_record_has_its_golden_bytes(void **state)
 	}
 }
 
-static void every_record_reads_back(void **state)
+static void every_record_reads_back(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < KINDS; i++) {
 		uint8_t golden[RECORD_BYTES], block[RECORD_BYTES];
 		union any_record record;
@@ -435,13 +432,12 @@ static struct cluster_key key_make(void)
 	return key;
 }
 
-static void sealed_records_have_the_documented_hash(void **state)
+static void sealed_records_have_the_documented_hash(void **)
 {
 	const struct cluster_key key = key_make();
 	char text[CLUSTER_KEY_PRINT_TEXT_BYTES];
 	uint8_t print[CLUSTER_KEY_PRINT_BYTES];
 
-	(void)state;
 	for (uint8_t disk = 1; disk <= 2; disk++) {
 		union any_record record = { 0 };
 		uint8_t block[RECORD_BYTES];
@@ -465,14 +461,13 @@ static enum record_verdict outbox_judge(const uint8_t *block, const struct recor
 	return outbox_in(block, &sealed, &outbox);
 }
 
-static void who_has_not_the_key_writes_no_record(void **state)
+static void who_has_not_the_key_writes_no_record(void **)
 {
 	struct cluster_key key = key_make();
 	struct record_seal first, second, other;
 	union any_record record = { 0 };
 	uint8_t block[RECORD_BYTES], changed[RECORD_BYTES];
 
-	(void)state;
 	record_seal_set(&first, &key, CLUSTER, 1);
 	record_seal_set(&second, &key, CLUSTER, 2);
 	key.bytes[31] ^= 1;
@@ -498,7 +493,7 @@ static void who_has_not_the_key_writes_no_record(void **state)
 	}
 }
 
-static void values_that_cannot_be_are_refused(void **state)
+static void values_that_cannot_be_are_refused(void **)
 {
 	static const struct {
 		enum record_verdict (*get)(const uint8_t *, union any_record *);
@@ -560,7 +555,6 @@ static void values_that_cannot_be_are_refused(void **state)
 		{ get_arbiter, golden_arbiter, 90, 1 },
 		{ get_doctor, golden_doctor, 60, ' ' }, /* name */
 	};
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		uint8_t block[RECORD_BYTES];
 		union any_record record, zero = { 0 };
@@ -609,13 +603,12 @@ static int row_read(const char *line, struct row *row)
 	return 1;
 }
 
-static int document_read(void **state)
+static int document_read(void **)
 {
 	FILE *file = fopen("docs/format-disk.md", "r");
 	char line[512], heading[64] = "";
 	size_t size = 0;
 
-	(void)state;
 	assert_non_null(file);
 	while (fgets(line, sizeof line, file) && rows_count < 128) {
 		struct row *row = &rows[rows_count];
@@ -635,9 +628,8 @@ static int document_read(void **state)
 	return 0;
 }
 
-static int document_free(void **state)
+static int document_free(void **)
 {
-	(void)state;
 	free(document);
 	return 0;
 }
@@ -746,9 +738,8 @@ static void expect_change(const char *heading, const char *name, size_t bytes, c
 	row->met = 1;
 }
 
-static void fields_are_where_the_document_says(void **state)
+static void fields_are_where_the_document_says(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
 		const struct kind *kind = &kinds[fields[i].kind];
 		uint8_t a[RECORD_BYTES], b[RECORD_BYTES];
@@ -850,7 +841,7 @@ static void derived_fields_are_where_the_document_says(void **state)
 				 rows[i].field);
 }
 
-static void document_has_the_magics_and_limits(void **state)
+static void document_has_the_magics_and_limits(void **)
 {
 	static const char *const phrases[] = { "`HFsb`",
 					       "`HFhb`",
@@ -870,7 +861,6 @@ static void document_has_the_magics_and_limits(void **state)
 					       "| 2048 | `HFlw`",
 					       "Version 4." };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof phrases / sizeof phrases[0]; i++)
 		assert_non_null(strstr(document, phrases[i]));
 	assert_int_equal(NODES_MIN, 2);
@@ -905,12 +895,11 @@ static void writes(uint8_t *writer, const struct disk_layout *layout, uint64_t f
 	}
 }
 
-static void no_sector_has_two_writers(void **state)
+static void no_sector_has_two_writers(void **)
 {
 	static const uint32_t sectors[] = { 512, 4096 };
 	static uint8_t writer[1 << 13];
 
-	(void)state;
 	for (size_t s = 0; s < 2; s++)
 		for (uint32_t nodes = NODES_MIN; nodes <= NODES_MAX; nodes++) {
 			uint16_t locks = (uint16_t)(nodes % 5 * 6);
@@ -940,11 +929,10 @@ static void no_sector_has_two_writers(void **state)
 		}
 }
 
-static void odd_layouts_are_refused(void **state)
+static void odd_layouts_are_refused(void **)
 {
 	struct disk_layout layout;
 
-	(void)state;
 	assert_int_equal(disk_layout_set(&layout, 1024, 16, 64), -1);
 	assert_int_equal(disk_layout_set(&layout, 0, 16, 64), -1);
 	assert_int_equal(disk_layout_set(&layout, 512, 1, 64), -1);

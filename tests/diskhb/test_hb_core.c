@@ -351,11 +351,10 @@ static void scenario_plays(void **state)
 /* ---- counts ---- */
 
 /* One read and one write per disk and interval, for any number of nodes. */
-static void requests_do_not_grow_with_the_nodes(void **state)
+static void requests_do_not_grow_with_the_nodes(void **)
 {
 	static const uint16_t counts[] = { 2, 3, 4, 8, 16, 33, NODES_MAX };
 
-	(void)state;
 	for (size_t c = 0; c < sizeof counts / sizeof counts[0]; c++)
 		for (unsigned n = 1; n <= DISKS_MAX; n++) {
 			enum { FROM_MS = 2500, INTERVALS = 4 };
@@ -388,11 +387,10 @@ static void requests_do_not_grow_with_the_nodes(void **state)
 		}
 }
 
-static void requests_are_urgent_on_a_slow_disk_alone(void **state)
+static void requests_are_urgent_on_a_slow_disk_alone(void **)
 {
 	uint64_t urgents;
 
-	(void)state;
 	scenario_play("at 0 start n1\nat 2000 start n2\n");
 	urgents = world.machines[0].urgents;
 	hb_world_run(&world, 4000);
@@ -417,7 +415,7 @@ static const struct hb_core *restarted_after(const char *text)
 	return &world.machines[0].core;
 }
 
-static void line_outlasts_a_slot_that_was_set_back(void **state)
+static void line_outlasts_a_slot_that_was_set_back(void **)
 {
 	static const char *const texts[] = {
 		"at 2400 replay n1 0\nat 2401 restart n1\nat 3000 end",
@@ -428,7 +426,6 @@ static void line_outlasts_a_slot_that_was_set_back(void **state)
 	};
 	const struct hb_core *core;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
 		core = restarted_after(texts[i]);
 		assert_int_equal(core->stage, HB_STAGE_ACTIVE);
@@ -439,12 +436,11 @@ static void line_outlasts_a_slot_that_was_set_back(void **state)
 	assert_int_equal(core->slot.beat.first, 3);
 }
 
-static void broken_line_waits_for_the_former_lease(void **state)
+static void broken_line_waits_for_the_former_lease(void **)
 {
 	const struct hb_core *core = restarted_after("");
 	struct hb_slot slot = core->slot;
 
-	(void)state;
 	slot.beat.state = SLOT_LEFT;
 	slot.beat.head.incarnation = 7;
 	hb_slot_out(&world.areas[0], &slot, world.machines[0].words.records, 0,
@@ -472,12 +468,11 @@ static const struct hb_core *known_until(const char *text)
 }
 
 /* n1 has written on while n2 stood still. Zeros, or an old heartbeat, hide that. */
-static void slot_that_is_set_back_begins_the_silence_anew(void **state)
+static void slot_that_is_set_back_begins_the_silence_anew(void **)
 {
 	const struct hb_peer *peer = &world.machines[1].core.peers[0];
 	char text[128];
 
-	(void)state;
 	for (int copy = 0; copy < 2; copy++) {
 		snprintf(text, sizeof text,
 			 "at 2000 pause n2 800\nat 2700 kill n1\nat 2750 replay n1 %d\nat 4000 end",
@@ -489,50 +484,46 @@ static void slot_that_is_set_back_begins_the_silence_anew(void **state)
 }
 
 /* n2 would take the terms of a lower incarnation for over. */
-static void new_installation_begins_above_what_peers_know(void **state)
+static void new_installation_begins_above_what_peers_know(void **)
 {
 	const struct hb_core *core = known_until(
 		"at 1500 leave n1\nat 2400 install n1\nat 2400 replay n1 0\nat 2400 start n1\n"
 		"at 8000 end");
 
-	(void)state;
 	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
 	assert_int_equal(hb_core_incarnation(core), 3);
 	assert_int_equal(core->slot.beat.first, 3);
 	assert_int_equal(hb_core_peer(&world.machines[1].core, 1)->state, HB_PEER_ALIVE);
 }
 
-static void new_installation_is_no_duplicate(void **state)
+static void new_installation_is_no_duplicate(void **)
 {
 	const struct hb_core *core = known_until(
 		"at 2000 install n1\nat 9000 replay n1 1\nat 9000 start n1\nat 16000 end");
 
-	(void)state;
 	assert_false(hb_core_peer(&world.machines[1].core, 1)->duplicate);
 	assert_int_equal(world.machines[0].state, MACHINE_RUNNING);
 	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
 }
 
 /* The lease of the old incarnation may still run. */
-static void erased_owner_is_waited_for(void **state)
+static void erased_owner_is_waited_for(void **)
 {
 	const struct hb_core *core = known_until(
 		"at 2000 pause n1 9000\nat 2100 replay n1 0\nat 2100 start n1b\nat 5000 end");
 
-	(void)state;
 	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
 	assert_int_equal(world.machines[2].core.stage, HB_STAGE_WATCH);
 }
 
 /* n2's slot is erased too, and n2 is slow to write it again. */
-static void node_that_began_too_low_gives_way(void **state)
+static void node_that_began_too_low_gives_way(void **)
 {
 	static const struct {
 		int pause_ms;
 		enum hb_stage stage;
 	} cases[] = { { 200, HB_STAGE_WATCH }, { 1500, HB_STAGE_ENDED } };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
 		char text[256];
 
@@ -548,11 +539,10 @@ static void node_that_began_too_low_gives_way(void **state)
 }
 
 /* Incarnation 1 is put back with its memory. What incarnation 2 has held is not its own. */
-static void restored_process_ends_and_is_not_followed(void **state)
+static void restored_process_ends_and_is_not_followed(void **)
 {
 	const struct hb_core *core;
 
-	(void)state;
 	scenario_play(
 		"at 0 start n1\nat 0 start n2\nat 900 save n1\nat 900 copy n1 n1b\n"
 		"at 900 freeze n1b 3000\nat 900 kill n1\nat 901 restart n1\nat 2000 reset n1\n"
@@ -567,11 +557,10 @@ static void restored_process_ends_and_is_not_followed(void **state)
 }
 
 /* The same with an empty slot, and a former lease that outlasts the wait for incarnation 2. */
-static void hidden_process_is_not_followed_past_a_later_one(void **state)
+static void hidden_process_is_not_followed_past_a_later_one(void **)
 {
 	struct hb_core *core = &world.machines[2].core;
 
-	(void)state;
 	scenario_play(
 		"at 0 save n1\nat 0 start n1\nat 0 start n2\nat 900 copy n1 n1b\n"
 		"at 900 freeze n1b 3000\nat 900 kill n1\nat 901 restart n1\nat 2000 reset n1\n"
@@ -585,9 +574,8 @@ static void hidden_process_is_not_followed_past_a_later_one(void **state)
 }
 
 /* Heartbeat and claim are erased, and there is no peer. Terms of incarnation 1 must not pass for ours. */
-static void rest_of_the_slot_tells_the_incarnation(void **state)
+static void rest_of_the_slot_tells_the_incarnation(void **)
 {
-	(void)state;
 	scenario_play("at 0 start n1\nat 900 install n1");
 	memset(world.media[0].bytes + disk_layout_slot_at(1), 0, RECORD_BYTES);
 	memset(world.media[0].bytes + disk_layout_claim_at(&world.areas[0].layout, 1), 0,
@@ -598,11 +586,10 @@ static void rest_of_the_slot_tells_the_incarnation(void **state)
 }
 
 /* A disk without our claim may not have been read since the peer began anew. */
-static void only_disks_of_the_claim_keep_a_peer(void **state)
+static void only_disks_of_the_claim_keep_a_peer(void **)
 {
 	static struct hb_core core = { .config.disks = 3 };
 
-	(void)state;
 	core.disks[0].mine = core.disks[1].mine = 1;
 	core.disks[2].verdicts[1] = RECORD_OK;
 	core.disks[2].nonces[1] = 7;
@@ -615,9 +602,8 @@ static void only_disks_of_the_claim_keep_a_peer(void **state)
 }
 
 /* n2 sees incarnation 2 only while it cannot write, so n1 cannot know that. */
-static void what_was_never_told_is_forgotten(void **state)
+static void what_was_never_told_is_forgotten(void **)
 {
-	(void)state;
 	scenario_play("at 0 save n1\nat 0 start n1\nat 0 disk 1 n2 fails-writes\nat 0 start n2\n"
 		      "at 900 kill n1\nat 901 restart n1\nat 2000 install n1\nat 2100 replay n1\n"
 		      "at 2100 start n1\nat 4000 disk 1 n2 good\nat 7000 end");
@@ -627,9 +613,8 @@ static void what_was_never_told_is_forgotten(void **state)
 }
 
 /* The same, but n2 holds incarnation 2 for dead, and n1 uses that very one again. */
-static void what_was_never_told_brings_no_pill(void **state)
+static void what_was_never_told_brings_no_pill(void **)
 {
-	(void)state;
 	scenario_play("at 0 start n1\nat 0 disk 1 n2 fails-writes\nat 0 start n2\nat 900 save n1\n"
 		      "at 900 kill n1\nat 901 restart n1\nat 2000 install n1\nat 9000 replay n1\n"
 		      "at 9000 start n1\nat 15000 disk 1 n2 good\nat 18000 end");
@@ -652,9 +637,8 @@ static void beat_show(uint32_t incarnation, uint32_t nonce, uint64_t sequence)
 	hb_world_run(&world, world.sim.now_ns / MONO_NS_PER_MS + 2 * (int64_t)plain.interval_ms);
 }
 
-static void duplicate_that_outlasts_a_goodbye_gets_a_pill(void **state)
+static void duplicate_that_outlasts_a_goodbye_gets_a_pill(void **)
 {
-	(void)state;
 	scenario_play("at 0 start n1\nat 0 start n2\nat 900 kill n1\nat 901 restart n1\n"
 		      "at 1500 pause n1 600\nat 1520 save n1\nat 1520 forge 1 n1 1 7\n"
 		      "at 2000 replay n1\nat 2600 leave n1\nat 3500 end");
@@ -664,9 +648,8 @@ static void duplicate_that_outlasts_a_goodbye_gets_a_pill(void **state)
 }
 
 /* Only a key rules out that the stamp is forged. */
-static void early_stamp_needs_a_key(void **state)
+static void early_stamp_needs_a_key(void **)
 {
-	(void)state;
 	assert_non_null(
 		strstr(scenario_play("at 0 save n1 0\nat 0 start n1\nat 223 save n1 1\n"
 				     "at 223 kill n1\nat 300 replay n1 0\nat 301 forget n1\n"
@@ -674,9 +657,8 @@ static void early_stamp_needs_a_key(void **state)
 		       "it was copied"));
 }
 
-static void old_outbox_brings_no_pill_back(void **state)
+static void old_outbox_brings_no_pill_back(void **)
 {
-	(void)state;
 	scenario_play("keyed 1\nat 0 start n1\nat 0 start n2\nat 2000 pause n2 2000\n"
 		      "at 2000 send n1 n2 reset\nat 2400 save n1\nat 2400 withdraw n1 n2\n"
 		      "at 2800 kill n1\nat 2800 replay n1\nat 2801 restart n1\nat 4800 end");
@@ -685,11 +667,10 @@ static void old_outbox_brings_no_pill_back(void **state)
 }
 
 /* Another machine has had the slot since, and has posted the pill. */
-static void later_outbox_keeps_its_pill(void **state)
+static void later_outbox_keeps_its_pill(void **)
 {
 	struct hb_slot slot;
 
-	(void)state;
 	scenario_play("at 0 start n1\nat 900 kill n1");
 	slot = world.machines[0].core.slot;
 	slot.beat.state = SLOT_LEFT;
@@ -704,13 +685,12 @@ static void later_outbox_keeps_its_pill(void **state)
 	assert_int_equal(world.machines[0].core.slot.outbox.pills[1].kind, SLOT_PILL_RESET);
 }
 
-static void join_cuts_a_longer_former_lease(void **state)
+static void join_cuts_a_longer_former_lease(void **)
 {
 	static struct hb_core core = { .stage = HB_STAGE_JOIN, .config.lease_ms = 3000 };
 	const struct hb_action action = { .kind = HB_ACTION_WRITE_SLOT, .slot = &core.slot };
 	struct hb_handover handover = { .lease_until = mono_add_ms(core.now, 9000) };
 
-	(void)state;
 	hb_handover_keep(&core, &action, &handover);
 	assert_int_equal(mono_diff_ms(core.now, handover.lease_until), 3000);
 }
@@ -718,7 +698,7 @@ static void join_cuts_a_longer_former_lease(void **state)
 /* ---- tokens ---- */
 
 /* A completion counts once, and only the one that is waited for (S7). */
-static void other_completions_are_passed_over(void **state)
+static void other_completions_are_passed_over(void **)
 {
 	static struct hb_core core;
 	static struct hb_out out;
@@ -728,7 +708,6 @@ static void other_completions_are_passed_over(void **state)
 	struct err err;
 	uint64_t token;
 
-	(void)state;
 	one.observer = 1;
 	one.nodes_max = 2;
 	one.disks = 1;

@@ -282,10 +282,8 @@ static struct {
 		stale, undead, watching, void_claims, bad_records;
 } shown;
 
-static void note_count(struct world *w, struct machine *machine, const struct hb_note *note)
+static void note_count(struct world *, struct machine *, const struct hb_note *note)
 {
-	(void)w;
-	(void)machine;
 	shown.active += note->kind == HB_NOTE_ACTIVE;
 	shown.dead += note->kind == HB_NOTE_PEER && note->state == HB_PEER_DEAD;
 	shown.left += note->kind == HB_NOTE_LEFT;
@@ -333,39 +331,33 @@ static void installs_play(uint64_t seed)
 	chaos_play(seed, 1);
 }
 
-static void no_installation_begins_too_low(void **state)
+static void no_installation_begins_too_low(void **)
 {
-	(void)state;
 	sim_play(&world.sim, INSTALL_SEEDS, installs_play);
 }
 
-static void no_seed_violates_anything(void **state)
+static void no_seed_violates_anything(void **)
 {
-	(void)state;
 	sim_play(&world.sim, SEEDS, seed_play);
 }
 
 /* ---- races for one slot ---- */
 
 /* Fast, slow for a claim, too slow for one; so that every order of events comes up. */
-static struct mock_fate fate_by_race(struct world *w, struct machine *machine, unsigned disk,
-				     int is_write)
+static struct mock_fate fate_by_race(struct world *, struct machine *, unsigned, int is_write)
 {
 	struct mock_fate fate = { .fault = MOCK_NO_FAULT };
 	int64_t ms = chance(600)   ? between(1, 20)
 		     : chance(600) ? between(50, 199)
 				   : between(200, 480);
 
-	(void)w;
-	(void)machine;
-	(void)disk;
 	fate.lands_ns = fate.ends_ns = ms * MONO_NS_PER_MS + between(0, MONO_NS_PER_MS);
 	if (is_write && chance(30))
 		fate.rc = RC_UNREACHABLE;
 	return fate;
 }
 
-static void race_run(uint64_t seed)
+static void race_run(uint64_t)
 {
 	struct hb_config config = { .interval_ms = 100,
 				    .io_timeout_ms = 500,
@@ -376,7 +368,6 @@ static void race_run(uint64_t seed)
 				    .claim_window_ms = 200 };
 	int64_t ms = 0;
 
-	(void)seed;
 	hb_world_init(&world, (unsigned)between(1, 3), 2, 512, &config);
 	world.fate = fate_by_race;
 	world.noted = note_count;
@@ -392,19 +383,17 @@ static void race_run(uint64_t seed)
 }
 
 /* Two or three machines want one slot at nearly the same time. */
-static void no_race_has_two_winners(void **state)
+static void no_race_has_two_winners(void **)
 {
 	unsigned won = shown.active;
 
-	(void)state;
 	sim_play(&world.sim, RACES, race_run);
 	/* Or they would prove nothing. */
 	assert_true(sim_runs(RACES) < RACES || shown.active - won > RACES / 2);
 }
 
-static void the_seeds_met_everything(void **state)
+static void the_seeds_met_everything(void **)
 {
-	(void)state;
 	print_message(
 		"active %u, dead %u, left %u, refused %u, taken %u, lost %u, delivered %u, "
 		"accepted %u, expired %u, gone %u, stale %u, undead %u, watching %u, void %u, "

@@ -52,13 +52,12 @@ static uint64_t mark_of(uint64_t epoch, unsigned n)
 	return witness_mark(epoch, (uint16_t)(n + 1), (const uint8_t *)"v", 1);
 }
 
-static void play(uint64_t seed)
+static void play(uint64_t)
 {
 	struct heartbeat_record old[NODES] = { 0 };
 	unsigned winners[STEPS + 1] = { 0 };
 	uint64_t claimed[NODES] = { 0 };
 
-	(void)seed;
 	sim_begin(&sim);
 	begin(0);
 	for (unsigned step = 0; step < STEPS; step++) {
@@ -89,16 +88,14 @@ static void play(uint64_t seed)
 	sim_end(&sim);
 }
 
-static void no_epoch_is_granted_twice(void **state)
+static void no_epoch_is_granted_twice(void **)
 {
-	(void)state;
 	sim_play(&sim, 1000, play);
 	assert_true(grants > 0);
 }
 
-static void more_marks_than_a_heartbeat_holds(void **state)
+static void more_marks_than_a_heartbeat_holds(void **)
 {
-	(void)state;
 	begin(LOCKS_MAX);
 	for (unsigned i = 0; i <= LOCKS_MAX; i++)
 		witness_learn(&nodes[0], i, mark_of(i + 1, 0));
@@ -113,9 +110,8 @@ static void more_marks_than_a_heartbeat_holds(void **state)
 	assert_memory_equal(memories[0].marks, memories[1].marks, sizeof memories[0].marks);
 }
 
-static void unused_needs_a_later_read_of_a_majority(void **state)
+static void unused_needs_a_later_read_of_a_majority(void **)
 {
-	(void)state;
 	begin(0);
 	nodes[0].disks = 3;
 	witness_read(&nodes[0], 0, &disk, (mono_t){ 20 });

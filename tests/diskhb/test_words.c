@@ -33,11 +33,10 @@ static void expect(const struct words *words, const char *letters)
 	assert_string_equal(letters, "");
 }
 
-static void lines_said_before_the_first_read_follow_the_slot(void **state)
+static void lines_said_before_the_first_read_follow_the_slot(void **)
 {
 	struct words ours, slot;
 
-	(void)state;
 	words_init(&ours);
 	words_init(&slot);
 	say(&ours, "xyz");
@@ -50,11 +49,10 @@ static void lines_said_before_the_first_read_follow_the_slot(void **state)
 	expect(&ours, "abcxyz");
 }
 
-static void own_lines_in_the_slot_are_not_repeated(void **state)
+static void own_lines_in_the_slot_are_not_repeated(void **)
 {
 	struct words ours, slot;
 
-	(void)state;
 	words_init(&ours);
 	say(&ours, "ab");
 	slot = ours;

@@ -9,9 +9,8 @@
 
 #include "failover/keeper/resource.h"
 
-void keeper_say(const char *fmt, ...)
+void keeper_say(const char *, ...)
 {
-	(void)fmt;
 }
 
 int main(int argc, char **argv)

@@ -44,9 +44,8 @@ static void changed(const char *which)
 		exit(0);
 }
 
-static void give_up(uv_timer_t *timer)
+static void give_up(uv_timer_t *)
 {
-	(void)timer;
 	fprintf(stderr, "%s: never \"%s\", but \"%s\"\n", name, pattern, line_read());
 	exit(1);
 }

@@ -48,9 +48,8 @@ static void leases_play(uint32_t member_ms, int64_t age_ms)
 	assert_int_equal(removals, 1);
 }
 
-static void it_never_lapses_and_never_outlives_its_proof(void **state)
+static void it_never_lapses_and_never_outlives_its_proof(void **)
 {
-	(void)state;
 	for (uint32_t ms = TIMING_MEMBER_MIN_MS; ms <= TIMING_MEMBER_MAX_MS; ms += ms / 8) {
 		leases_play(ms, 0);
 		leases_play(ms, 50 + (timing_address_needs_replies(ms) ? 0 : timing_beat_ms(ms)));
@@ -58,9 +57,8 @@ static void it_never_lapses_and_never_outlives_its_proof(void **state)
 }
 
 /* When the lifetime has begun is only known roughly, so the next step does not wait for a gain. */
-static void a_late_renewal_is_made_again_at_once(void **state)
+static void a_late_renewal_is_made_again_at_once(void **)
 {
-	(void)state;
 	for (int is_late = 0; is_late < 2; is_late++) {
 		struct address_core core = { 0 };
 
@@ -71,11 +69,10 @@ static void a_late_renewal_is_made_again_at_once(void **state)
 	}
 }
 
-static void a_frozen_node_keeps_it_until_its_policy_changes(void **state)
+static void a_frozen_node_keeps_it_until_its_policy_changes(void **)
 {
 	struct address_core core = { 0 };
 
-	(void)state;
 	assert_int_equal(address_core_step(&core, at(0), MONO_NEVER).lifetime_s, ADDRESS_FOR_EVER);
 	assert_int_equal(address_core_step(&core, at(900), MONO_NEVER).lifetime_s, 0);
 	assert_int_equal(address_core_step(&core, at(9000), MONO_NEVER).lifetime_s,
@@ -94,11 +91,10 @@ static int announcements(struct address_core *core, int64_t from_ms, int64_t lef
 	return count;
 }
 
-static void it_is_announced_when_it_comes_and_only_while_it_is_here(void **state)
+static void it_is_announced_when_it_comes_and_only_while_it_is_here(void **)
 {
 	struct address_core core = { 0 };
 
-	(void)state;
 	assert_int_equal(announcements(&core, 0, 500), 0);
 	assert_int_equal(announcements(&core, 9000, 3000), 6);
 	assert_int_equal(announcements(&core, 18000, 3000), 0);

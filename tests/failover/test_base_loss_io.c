@@ -19,21 +19,18 @@ enum { HERE = 1, THERE };
 struct packaged packaged;
 static struct local own;
 
-struct local *machine_local(const char *name)
+struct local *machine_local(const char *)
 {
-	(void)name;
 	return &own;
 }
 
-int machine_is_cycling(const struct local *local)
+int machine_is_cycling(const struct local *)
 {
-	(void)local;
 	return 0;
 }
 
-int machine_order(struct local *local, const struct keeper_order *order, struct err *err)
+int machine_order(struct local *local, const struct keeper_order *order, struct err *)
 {
-	(void)err;
 	local->order = *order;
 	return 0;
 }
@@ -43,9 +40,8 @@ enum copy_state copy_state_of(unsigned p, unsigned n)
 	return packaged.world.states[p].copies[n].state;
 }
 
-int mirror_find(const char *name, struct err *err)
+int mirror_find(const char *, struct err *)
 {
-	(void)name, (void)err;
 	return BASE;
 }
 

@@ -42,9 +42,8 @@ int confine_late_writes(void)
 	return 0;
 }
 
-int group_begin(struct err *err)
+int group_begin(struct err *)
 {
-	(void)err;
 	return 0;
 }
 
@@ -53,32 +52,27 @@ void group_derive(const char *base, unsigned number, int is_inside, char name[GR
 	snprintf(name, GROUP_NAME_BYTES, "%s%c%u", base, is_inside ? '/' : '-', number);
 }
 
-int group_ensure(const char *name, struct err *err)
+int group_ensure(const char *, struct err *)
 {
-	(void)name, (void)err;
 	return 0;
 }
 
-int group_enter(const char *name, pid_t pid)
+int group_enter(const char *, pid_t)
 {
-	(void)name, (void)pid;
 	return 0;
 }
 
-void group_signal(const char *name, int signal)
+void group_signal(const char *, int)
 {
-	(void)name, (void)signal;
 }
 
-int group_looks_empty(const char *name)
+int group_looks_empty(const char *)
 {
-	(void)name;
 	return 1;
 }
 
-void group_remove(const char *name)
+void group_remove(const char *)
 {
-	(void)name;
 }
 
 enum group_left group_kill(const char *name)
@@ -91,74 +85,62 @@ enum group_left group_kill(const char *name)
 
 /* ---- the rest of the keeper ---- */
 
-void agent_end_await(const struct keeper *of, const struct resource *resource, mono_t until)
+void agent_end_await(const struct keeper *, const struct resource *, mono_t)
 {
-	(void)of, (void)resource, (void)until;
 }
 
-int program_await_end(const char *group, int kills, mono_t until)
+int program_await_end(const char *group, int kills, mono_t)
 {
-	(void)until;
 	seen->waits += !kills;
 	if (kills)
 		group_kill(group);
 	return 1;
 }
 
-unsigned program_needs(const struct keeper *of, const struct resource *resource)
+unsigned program_needs(const struct keeper *, const struct resource *)
 {
-	(void)of, (void)resource;
 	return 0;
 }
 
-uint32_t keep_drain_ms(const struct keeper_core *of, unsigned item)
+uint32_t keep_drain_ms(const struct keeper_core *, unsigned)
 {
-	(void)of, (void)item;
 	return 0;
 }
 
-void environment_set(const char *name, const char *fmt, ...)
+void environment_set(const char *, const char *, ...)
 {
-	(void)name, (void)fmt;
 }
 
-int program_environment(const struct keeper *of, struct err *err)
+int program_environment(const struct keeper *, struct err *err)
 {
-	(void)of;
 	return err->rc = seen->lacks_environment ? RC_INTERNAL : 0;
 }
 
-unsigned storage_guards(const struct keeper *of)
+unsigned storage_guards(const struct keeper *)
 {
-	(void)of;
 	return 0;
 }
 
-int storage_evict(const struct keeper *of, struct err *err)
+int storage_evict(const struct keeper *, struct err *)
 {
-	(void)of, (void)err;
 	return 0;
 }
 
-int storage_refresh(const struct keeper *of, struct err *err)
+int storage_refresh(const struct keeper *, struct err *)
 {
-	(void)of, (void)err;
 	return 0;
 }
 
-void storage_thaw(const struct keeper *of, const struct resource *resource)
+void storage_thaw(const struct keeper *, const struct resource *)
 {
-	(void)of, (void)resource;
 }
 
-void storage_thaw_from(const struct keeper *of, int of_all, mono_t from)
+void storage_thaw_from(const struct keeper *, int, mono_t)
 {
-	(void)of, (void)of_all, (void)from;
 }
 
-const char *error_words(const struct err *err, char *text, size_t size)
+const char *error_words(const struct err *, char *text, size_t size)
 {
-	(void)err;
 	memset(text, 0, size);
 	return text;
 }
@@ -168,29 +150,24 @@ struct known known_of(pid_t pid)
 	return (struct known){ .pid = pid };
 }
 
-void keeper_say(const char *fmt, ...)
+void keeper_say(const char *, ...)
 {
-	(void)fmt;
 }
 
-void crash_records_drop(const struct keeper_core *of)
+void crash_records_drop(const struct keeper_core *)
 {
-	(void)of;
 }
 
 static int removal_rc;
 
-int added_remove(const char *name, struct err *err)
+int added_remove(const char *, struct err *err)
 {
-	(void)name;
 	seen->removes_first |= !seen->killed[0];
 	return err->rc = removal_rc;
 }
 
-int pid_files_hide(const struct keeper *k, const struct resource *agent)
+int pid_files_hide(const struct keeper *, const struct resource *)
 {
-	(void)k;
-	(void)agent;
 	return 0;
 }
 
@@ -204,18 +181,16 @@ void launch_under_lease(void)
 	seen->awaits_lease = 1;
 }
 
-void launch_inside(const char *group)
+void launch_inside(const char *)
 {
-	(void)group;
 }
 
 void unit_handover_start(void)
 {
 }
 
-static int call_count(const struct keeper *of, const struct resource *resource, struct err *err)
+static int call_count(const struct keeper *, const struct resource *, struct err *)
 {
-	(void)of, (void)resource, (void)err;
 	seen->calls++;
 	return 0;
 }
@@ -265,17 +240,15 @@ static int has_io_uring(const char *lines)
 	return !seen->is_confined;
 }
 
-static void disks_that_an_agent_brings_turn_io_uring_off(void **state)
+static void disks_that_an_agent_brings_turn_io_uring_off(void **)
 {
-	(void)state;
 	assert_true(has_io_uring(AGENT("Dummy") "state /run/x"));
 	assert_false(has_io_uring(AGENT("Filesystem") "device /dev/sdx"));
 	assert_false(has_io_uring(AGENT("LVM-activate") "vgname data"));
 }
 
-static void without_room_nothing_is_detached_or_promoted(void **state)
+static void without_room_nothing_is_detached_or_promoted(void **)
 {
-	(void)state;
 	begin(AGENT("Dummy") "state /run/x");
 	assert_int_equal(outcome_of(1, CALL_DETACH, 0), OUTCOME_FAILED);
 	assert_int_equal(outcome_of(1, CALL_PROMOTE, 0), OUTCOME_FAILED);
@@ -293,18 +266,16 @@ static int awaits_lease(enum keep_call call)
 }
 
 /* S6 */
-static void only_starts_and_promotions_wait_for_the_lease(void **state)
+static void only_starts_and_promotions_wait_for_the_lease(void **)
 {
-	(void)state;
 	assert_true(awaits_lease(CALL_START));
 	assert_true(awaits_lease(CALL_PROMOTE));
 	assert_false(awaits_lease(CALL_DEMOTE));
 	assert_false(awaits_lease(CALL_STOP));
 }
 
-static void a_package_is_not_cleared_while_an_added_address_stays(void **state)
+static void a_package_is_not_cleared_while_an_added_address_stays(void **)
 {
-	(void)state;
 	begin("external_script /e");
 	removal_rc = RC_STATE;
 	assert_int_equal(outcome_of(0, CALL_CLEAR, 1), OUTCOME_FAILED);
@@ -313,9 +284,8 @@ static void a_package_is_not_cleared_while_an_added_address_stays(void **state)
 	assert_int_equal(outcome_of(0, CALL_CLEAR, 1), OUTCOME_DONE);
 }
 
-static void a_rough_halt_kills_the_group_and_the_started_units(void **state)
+static void a_rough_halt_kills_the_group_and_the_started_units(void **)
 {
-	(void)state;
 	begin("systemd_unit one\nsystemd_unit two");
 	core.items[1].is_touched = 1;
 	calls_kill_all(&keeper, &core);
@@ -325,17 +295,15 @@ static void a_rough_halt_kills_the_group_and_the_started_units(void **state)
 	assert_int_equal(seen->calls, 1);
 }
 
-static void the_last_call_kills_all_groups(void **state)
+static void the_last_call_kills_all_groups(void **)
 {
-	(void)state;
 	begin("systemd_unit one");
 	assert_int_equal(outcome_of(0, CALL_CLEAR, 1), OUTCOME_DONE);
 	assert_string_equal(seen->killed, " g/1 g-1 g");
 }
 
-static void daemons_get_their_time_though_their_agent_cannot_be_asked(void **state)
+static void daemons_get_their_time_though_their_agent_cannot_be_asked(void **)
 {
-	(void)state;
 	begin(AGENT("Dummy") "state /run/x");
 	seen->lacks_environment = 1;
 	outcome_of(1, CALL_DRAIN, 1);

@@ -29,12 +29,11 @@ static struct {
 
 /* ---- the rest of packaged ---- */
 
-int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done *done,
-		 void *context, struct err *err)
+int rpc_link_ask(struct rpc_link *, const char *, json_t *fields, rpc_done *done, void *context,
+		 struct err *)
 {
 	const unsigned n = member_is(fields, "on", "a") ? A : B;
 
-	(void)link, (void)op, (void)err;
 	json_decref(fields);
 	assert_null(asked[n].done);
 	asked[n].done = done;
@@ -55,9 +54,8 @@ int turn_is_due(mono_t when)
 	return mono_diff_ms(clock_now(), when) < 2000;
 }
 
-void packaged_tell(enum daemon_weight weight, json_t *fields, const char *fmt, ...)
+void packaged_tell(enum daemon_weight, json_t *fields, const char *, ...)
 {
-	(void)weight, (void)fmt;
 	json_decref(fields);
 }
 
@@ -66,34 +64,29 @@ const char *node_name(unsigned node)
 	return conf.nodes[node].name;
 }
 
-int mirror_find(const char *name, struct err *err)
+int mirror_find(const char *name, struct err *)
 {
-	(void)err;
 	return strcmp(name, db.name) == 0 ? 0 : RC_CONFIG;
 }
 
-uint32_t mirror_sum(unsigned p)
+uint32_t mirror_sum(unsigned)
 {
-	(void)p;
 	return 7;
 }
 
-const char *apply_text_misfit(const char *text, const struct package *logged)
+const char *apply_text_misfit(const char *text, const struct package *)
 {
-	(void)logged;
 	return strcmp(text, "less") == 0 ? NULL : "more";
 }
 
-int mirror_doubt_out(struct bytes_out *out, unsigned node, const char *boot)
+int mirror_doubt_out(struct bytes_out *, unsigned node, const char *boot)
 {
-	(void)out;
 	memmove(packaged.doubts[node], boot, strlen(boot) + 1);
 	return 1;
 }
 
-int mirror_detacher_out(struct bytes_out *out, unsigned node, const char *boot)
+int mirror_detacher_out(struct bytes_out *, unsigned node, const char *boot)
 {
-	(void)out;
 	memmove(packaged.detachers[node], boot, strlen(boot) + 1);
 	return 1;
 }
@@ -156,9 +149,8 @@ static int turn_take(void)
 }
 
 /* Each test begins a membership, after the operator's word on all that the last has left. */
-static int membership_begin(void **state)
+static int membership_begin(void **)
 {
-	(void)state;
 	if (asked[B].done) {
 		snprintf(packaged.doubts[B], sizeof packaged.doubts[B], "former");
 		b_is_silent();
@@ -177,9 +169,8 @@ static int membership_begin(void **state)
 
 /* ---- tests ---- */
 
-static void a_claim_ends_with_a_later_answer_of_its_boot(void **state)
+static void a_claim_ends_with_a_later_answer_of_its_boot(void **)
 {
-	(void)state;
 	b_claims("first");
 	assert_false(turn_take());
 	assert_string_equal(packaged.doubts[B], "first");
@@ -190,9 +181,8 @@ static void a_claim_ends_with_a_later_answer_of_its_boot(void **state)
 	assert_string_equal(packaged.doubts[B], "");
 }
 
-static void s5_a_doubt_stays_in_the_log_until_all_have_answered(void **state)
+static void s5_a_doubt_stays_in_the_log_until_all_have_answered(void **)
 {
-	(void)state;
 	b_claims("first");
 	assert_false(turn_take());
 	b_is_silent();
@@ -208,9 +198,8 @@ static void s5_a_doubt_stays_in_the_log_until_all_have_answered(void **state)
 	assert_string_equal(packaged.doubts[B], "");
 }
 
-static void s5_a_claim_on_this_machine_brings_new_questions(void **state)
+static void s5_a_claim_on_this_machine_brings_new_questions(void **)
 {
-	(void)state;
 	b_shows_nothing("first");
 	assert_true(turn_take());
 	claims++;
@@ -220,9 +209,8 @@ static void s5_a_claim_on_this_machine_brings_new_questions(void **state)
 	assert_true(turn_take());
 }
 
-static void s12_a_clone_ends_no_doubt_that_the_log_still_lacks(void **state)
+static void s12_a_clone_ends_no_doubt_that_the_log_still_lacks(void **)
 {
-	(void)state;
 	b_claims("first");
 	assert_false(turn_unwritten_take());
 	b_shows_nothing("clone");
@@ -235,11 +223,10 @@ static void s12_a_clone_ends_no_doubt_that_the_log_still_lacks(void **state)
 	assert_true(hands_doubt_has_rebooted(B));
 }
 
-static void s12_no_answer_ends_the_doubts_of_two_boots(void **state)
+static void s12_no_answer_ends_the_doubts_of_two_boots(void **)
 {
 	static const char *const boots[] = { "first", "second", "first" };
 
-	(void)state;
 	for (unsigned i = 0; i < 4; i++) {
 		b_claims(boots[i / 2]);
 		assert_false(turn_take());
@@ -251,9 +238,8 @@ static void s12_no_answer_ends_the_doubts_of_two_boots(void **state)
 	assert_true(hands_doubt_has_rebooted(B));
 }
 
-static void s12_the_first_boot_with_a_detached_copy_stays_in_the_log(void **state)
+static void s12_the_first_boot_with_a_detached_copy_stays_in_the_log(void **)
 {
-	(void)state;
 	b_runs_db("first");
 	assert_true(turn_take());
 	assert_int_equal(packaged.world.states[0].copies[B].state, COPY_DETACHED);

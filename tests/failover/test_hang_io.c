@@ -20,33 +20,28 @@ struct packaged packaged;
 static struct local db = { .has_keeper = 1, .report.is_alive = 1 };
 static int pings, stalled, ends, kills;
 
-int is_due(mono_t when)
+int is_due(mono_t)
 {
-	(void)when;
 	return pings-- > 0;
 }
 
-void packaged_tell(enum daemon_weight weight, json_t *fields, const char *fmt, ...)
+void packaged_tell(enum daemon_weight, json_t *fields, const char *, ...)
 {
-	(void)weight, (void)fmt;
 	json_decref(fields);
 }
 
-const char *node_name(unsigned node)
+const char *node_name(unsigned)
 {
-	(void)node;
 	return "a";
 }
 
-struct local *machine_local(const char *name)
+struct local *machine_local(const char *)
 {
-	(void)name;
 	return &db;
 }
 
-void machine_files_look(const struct local *looked)
+void machine_files_look(const struct local *)
 {
-	(void)looked;
 }
 
 void machine_kill(struct local *local)
@@ -54,15 +49,13 @@ void machine_kill(struct local *local)
 	kills += local == &db;
 }
 
-int keeper_ping(const char *name)
+int keeper_ping(const char *)
 {
-	(void)name;
 	return 0;
 }
 
-void keeper_end(const char *name)
+void keeper_end(const char *)
 {
-	(void)name;
 	ends++;
 }
 
@@ -82,11 +75,10 @@ static void ping(int count, enum copy_state wanted, int stalls)
 	hangs_settle();
 }
 
-static void only_a_stop_that_a_second_hang_holds_up_kills_the_package(void **state)
+static void only_a_stop_that_a_second_hang_holds_up_kills_the_package(void **)
 {
 	static struct package package;
 
-	(void)state;
 	packaged.world.packages[0] = &package;
 	ping(3, COPY_HALTED, 1);
 	assert_true(ends == 1 && stalled && !kills);

@@ -21,9 +21,8 @@ mono_t clock_now(void)
 	return now;
 }
 
-struct lan floating_look(const char *home, const char *interface)
+struct lan floating_look(const char *, const char *)
 {
-	(void)home, (void)interface;
 	return (struct lan){ .device = 1, .has_link = 1 };
 }
 
@@ -33,28 +32,25 @@ enum floating_side floating_choose(const char *home, const struct floating *it, 
 	return FLOATING_PRIMARY;
 }
 
-int floating_put(const struct floating *it, enum floating_side side, unsigned device,
-		 uint32_t lifetime_s, struct err *err)
+int floating_put(const struct floating *, enum floating_side, unsigned, uint32_t lifetime_s,
+		 struct err *)
 {
-	(void)it, (void)side, (void)device, (void)err;
 	given_s = lifetime_s;
 	now = mono_add_ms(now, standstill_ms);
 	is_in_kernel = 1;
 	return 0;
 }
 
-int floating_remove(const struct floating *it, enum floating_side side, struct err *err)
+int floating_remove(const struct floating *, enum floating_side side, struct err *err)
 {
-	(void)it;
 	if (removal_rc && side == FLOATING_PRIMARY)
 		return err->rc = removal_rc;
 	is_in_kernel &= side != FLOATING_PRIMARY;
 	return 0;
 }
 
-void lan_announce(const struct lan *lan, const struct ip *ip)
+void lan_announce(const struct lan *, const struct ip *)
 {
-	(void)lan, (void)ip;
 	announcements++;
 }
 
@@ -66,9 +62,8 @@ int netlink_addresses(struct netlink_address **addresses, size_t *count)
 }
 
 /* S6 */
-static void a_renewal_after_the_lease_is_taken_back(void **state)
+static void a_renewal_after_the_lease_is_taken_back(void **)
 {
-	(void)state;
 	for (int is_late = 0; is_late < 2; is_late++) {
 		struct held held = { 0 };
 		struct round round = { .until = mono_add_ms(now, 3000), .held = &held, .count = 1 };
@@ -82,9 +77,8 @@ static void a_renewal_after_the_lease_is_taken_back(void **state)
 }
 
 /* S5: the first lifetime arrives when only a shorter one fits, or none. */
-static void a_late_renewal_is_made_good(void **state)
+static void a_late_renewal_is_made_good(void **)
 {
-	(void)state;
 	for (int fits = 0; fits < 2; fits++) {
 		struct held held = { 0 };
 		struct round round = { .until = mono_add_ms(now, 6500), .held = &held, .count = 1 };
@@ -99,12 +93,11 @@ static void a_late_renewal_is_made_good(void **state)
 	}
 }
 
-static void a_late_renewal_stays_under_a_newer_lease(void **state)
+static void a_late_renewal_stays_under_a_newer_lease(void **)
 {
 	struct held held = { 0 };
 	struct round round = { .until = mono_add_ms(now, 1075), .held = &held, .count = 1 };
 
-	(void)state;
 	standstill_ms = 400;
 	round_run(&round);
 	round.until = mono_add_ms(now, 990);
@@ -113,12 +106,11 @@ static void a_late_renewal_stays_under_a_newer_lease(void **state)
 }
 
 /* S1 */
-static void an_address_that_stays_is_not_dropped(void **state)
+static void an_address_that_stays_is_not_dropped(void **)
 {
 	struct held held = { 0 };
 	struct round round = { .drops_all = 1, .held = &held, .count = 1 };
 
-	(void)state;
 	removal_rc = RC_INTERNAL;
 	round_run(&round);
 	assert_false(held.is_dropped);
@@ -128,12 +120,11 @@ static void an_address_that_stays_is_not_dropped(void **state)
 }
 
 /* S5 */
-static void a_removal_that_fails_at_the_end_of_the_lease_is_made_again(void **state)
+static void a_removal_that_fails_at_the_end_of_the_lease_is_made_again(void **)
 {
 	struct held held = { 0 };
 	struct round round = { .until = now, .held = &held, .count = 1 };
 
-	(void)state;
 	is_in_kernel = 1;
 	removal_rc = RC_INTERNAL;
 	round_run(&round);
@@ -142,12 +133,11 @@ static void a_removal_that_fails_at_the_end_of_the_lease_is_made_again(void **st
 	assert_false(is_in_kernel);
 }
 
-static void an_address_behind_one_that_goes_has_its_own_interface(void **state)
+static void an_address_behind_one_that_goes_has_its_own_interface(void **)
 {
 	struct held held[2] = { { .must_go = 1 } };
 	struct round round = { .until = mono_add_ms(now, 3000), .held = held, .count = 2 };
 
-	(void)state;
 	round_run(&round);
 	assert_int_equal(held[1].lan.device, 1);
 }

@@ -32,14 +32,13 @@ static char mark[16] = "held", packages[] = "/tmp/hold.XXXXXX", own[64];
 static int is_mounted = 1, is_full, has_loop, frees, refusals, hangs;
 
 /* The tool fails once, and then prints "done", unless there are `refusals` left. */
-int program_find(const char *name, char path[PATH_MAX], struct err *err)
+int program_find(const char *, char path[PATH_MAX], struct err *)
 {
 	const char *script = hangs	      ? "#!/bin/sh\nexec sleep 100\n"
 			     : refusals-- > 0 ? "#!/bin/sh\necho no\n"
 					      : "#!/bin/sh\necho done\n";
 	const int fd = memfd_create("lockd", 0);
 
-	(void)name, (void)err;
 	assert_true(write(fd, script, strlen(script)) > 0);
 	snprintf(path, PATH_MAX, frees++ ? "/proc/self/fd/%d" : "/bin/false", fd);
 	return 0;
@@ -57,50 +56,41 @@ int device_loop_check(const char *path, enum loops which, struct err *err)
 		       : 0;
 }
 
-void keeper_say(const char *fmt, ...)
+void keeper_say(const char *, ...)
 {
-	(void)fmt;
 }
 
-unsigned storage_guards(const struct keeper *keeper)
+unsigned storage_guards(const struct keeper *)
 {
-	(void)keeper;
 	return 1;
 }
 
-int storage_evict(const struct keeper *keeper, struct err *err)
+int storage_evict(const struct keeper *, struct err *)
 {
-	(void)keeper, (void)err;
 	return 0;
 }
 
-unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX])
+unsigned storage_devices(const struct keeper *, const char *paths[CLUSTER_GUARDS_MAX])
 {
-	(void)keeper;
 	paths[0] = "/dev/null";
 	return 1;
 }
 
-int storage_mark(const struct keeper *keeper, const struct resource *resource, const char *text,
-		 struct err *err)
+int storage_mark(const struct keeper *, const struct resource *, const char *text, struct err *err)
 {
-	(void)keeper, (void)resource;
 	if (is_full)
 		return err_set(err, RC_INTERNAL, NULL, "no room");
 	snprintf(mark, sizeof mark, "%s", text);
 	return 0;
 }
 
-int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
-		   size_t size)
+int storage_marked(const struct keeper *, const struct resource *, char *text, size_t size)
 {
-	(void)keeper, (void)resource;
 	return snprintf(text, size, "%s", mark) > 0;
 }
 
-void storage_unmark(const struct keeper *keeper, const struct resource *resource)
+void storage_unmark(const struct keeper *, const struct resource *)
 {
-	(void)keeper, (void)resource;
 	mark[0] = '\0';
 }
 
@@ -113,13 +103,12 @@ static enum hold_state news_await(void)
 	return hold_look(&why);
 }
 
-static void the_lock_stays_while_its_disk_is_in_use(void **state)
+static void the_lock_stays_while_its_disk_is_in_use(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct keeper keeper = { .package = &package, .group = "group" };
 	struct err why;
 
-	(void)state;
 	setenv("HOLDFAST_LOCKD_SOCKET", "/nonexistent/lockd.sock", 1);
 	hold_release(&keeper);
 	assert_int_equal(news_await(), HOLD_RELEASING);
@@ -131,7 +120,7 @@ static void the_lock_stays_while_its_disk_is_in_use(void **state)
 	assert_string_equal(mark, "");
 }
 
-static void a_release_without_lockd_waits_for_the_disk_too(void **state)
+static void a_release_without_lockd_waits_for_the_disk_too(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct cluster_conf conf;
@@ -141,7 +130,6 @@ static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 	static const char *const marks[] = { "detached", "by hand" };
 	struct err why;
 
-	(void)state;
 	for (size_t i = 0; i < 2; i++) {
 		snprintf(mark, sizeof mark, "%s", marks[i]);
 		is_mounted = 1;
@@ -158,7 +146,7 @@ static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 	}
 }
 
-static void a_free_that_fails_ends_no_release(void **state)
+static void a_free_that_fails_ends_no_release(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct cluster_conf conf;
@@ -166,7 +154,6 @@ static void a_free_that_fails_ends_no_release(void **state)
 					      .conf = &conf,
 					      .group = "group" };
 
-	(void)state;
 	snprintf(mark, sizeof mark, "detached");
 	is_mounted = 0;
 	refusals = 3;
@@ -177,7 +164,7 @@ static void a_free_that_fails_ends_no_release(void **state)
 	assert_string_equal(mark, "");
 }
 
-static void the_tool_of_a_former_keeper_ends_before_the_next_begins(void **state)
+static void the_tool_of_a_former_keeper_ends_before_the_next_begins(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct cluster_conf conf;
@@ -186,7 +173,6 @@ static void the_tool_of_a_former_keeper_ends_before_the_next_begins(void **state
 					      .group = "group" };
 	const int former = open(own, O_RDONLY | O_CLOEXEC), before = frees;
 
-	(void)state;
 	assert_int_equal(flock(former, LOCK_SH), 0);
 	snprintf(mark, sizeof mark, "taking");
 	is_mounted = 0;
@@ -200,7 +186,7 @@ static void the_tool_of_a_former_keeper_ends_before_the_next_begins(void **state
 	assert_string_equal(mark, "");
 }
 
-static void only_the_first_keeper_takes_disks_by_hand(void **state)
+static void only_the_first_keeper_takes_disks_by_hand(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct keeper keepers[] = {
@@ -215,7 +201,6 @@ static void only_the_first_keeper_takes_disks_by_hand(void **state)
 	const int before = frees;
 	struct err why;
 
-	(void)state;
 	for (size_t i = 0; i < 2; i++) {
 		snprintf(mark, sizeof mark, "taking");
 		assert_int_equal(hold_begin(&keepers[i], &why), 0);
@@ -249,13 +234,12 @@ static int request_await(enum hold_state state, const char *word)
 }
 
 /* S11: lockd may not have known of the package. */
-static void a_release_that_lockd_confirms_waits_for_the_disk_too(void **state)
+static void a_release_that_lockd_confirms_waits_for_the_disk_too(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct keeper keeper = { .package = &package, .group = "group" };
 	int client;
 
-	(void)state;
 	snprintf(mark, sizeof mark, "held");
 	is_mounted = 1;
 	hold_release(&keeper);
@@ -266,14 +250,13 @@ static void a_release_that_lockd_confirms_waits_for_the_disk_too(void **state)
 }
 
 /* S10: "hold" would win a lock that was lost meanwhile, under a mount that is stale by then. */
-static void the_next_keeper_only_resumes(void **state)
+static void the_next_keeper_only_resumes(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct keeper keeper = { .package = &package, .group = "group" };
 	struct err why;
 	int client;
 
-	(void)state;
 	snprintf(mark, sizeof mark, "held");
 	assert_int_equal(hold_begin(&keeper, &why), 0);
 	client = request_await(HOLD_WAITING, "\"resume\"");
@@ -283,14 +266,13 @@ static void the_next_keeper_only_resumes(void **state)
 	close(client);
 }
 
-static void no_disk_leaves_the_care_of_lockd_without_a_mark(void **state)
+static void no_disk_leaves_the_care_of_lockd_without_a_mark(void **)
 {
 	static const struct package package = { .name = "db" };
 	static struct keeper keeper = { .package = &package, .group = "group" };
 	struct err why;
 	int client;
 
-	(void)state;
 	is_full = 1;
 	snprintf(mark, sizeof mark, "held");
 	assert_int_equal(hold_detach(&keeper, &why), 0);
@@ -342,14 +324,13 @@ static void no_lock_is_held_without_its_mark(void **state)
 }
 
 /* S11: this keeper may be killed before it has written down that something is left. */
-static void the_mark_outlasts_a_revocation(void **state)
+static void the_mark_outlasts_a_revocation(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct keeper keeper = { .package = &package, .group = "group" };
 	struct err why;
 	int client;
 
-	(void)state;
 	snprintf(mark, sizeof mark, "held");
 	assert_int_equal(hold_revoke(&keeper, &why), 0);
 	client = request_await(HOLD_RELEASING, "\"revoke\"");
@@ -361,7 +342,7 @@ static void the_mark_outlasts_a_revocation(void **state)
 }
 
 /* S5: no cluster ejects its key. */
-static void a_copy_by_hand_is_not_revoked(void **state)
+static void a_copy_by_hand_is_not_revoked(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct keeper keeper = { .package = &package,
@@ -369,12 +350,11 @@ static void a_copy_by_hand_is_not_revoked(void **state)
 					      .order.is_by_hand = 1 };
 	struct err why;
 
-	(void)state;
 	assert_int_equal(hold_revoke(&keeper, &why), RC_UNSUPPORTED);
 }
 
 /* Its disk may hang, and then the revocation is all that can spare the node. */
-static void a_free_that_hangs_holds_up_no_revocation(void **state)
+static void a_free_that_hangs_holds_up_no_revocation(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct keeper keeper = { .package = &package, .group = "group" };
@@ -382,7 +362,6 @@ static void a_free_that_hangs_holds_up_no_revocation(void **state)
 	struct err why;
 	int folder;
 
-	(void)state;
 	setenv("HOLDFAST_LOCKD_SOCKET", "/nonexistent/lockd.sock", 1);
 	snprintf(mark, sizeof mark, "held");
 	hangs = 1;
@@ -400,7 +379,7 @@ static void a_free_that_hangs_holds_up_no_revocation(void **state)
 	close(folder);
 }
 
-static void a_loop_device_bars_the_lock(void **state)
+static void a_loop_device_bars_the_lock(void **)
 {
 	static const struct package package = { .name = "db" };
 	static struct cluster_conf conf = { .guards_count = 1, .guards[0].lock = "db" };
@@ -409,7 +388,6 @@ static void a_loop_device_bars_the_lock(void **state)
 					      .group = "group" };
 	struct err why;
 
-	(void)state;
 	mark[0] = '\0';
 	is_mounted = 0;
 	has_loop = 1;
@@ -417,18 +395,16 @@ static void a_loop_device_bars_the_lock(void **state)
 	has_loop = 0;
 }
 
-static int folders_make(void **state)
+static int folders_make(void **)
 {
-	(void)state;
 	if (!mkdtemp(packages))
 		return -1;
 	snprintf(own, sizeof own, "%s/db", packages);
 	return setenv("HOLDFAST_PACKAGES_DIR", packages, 1) || mkdir(own, 0700);
 }
 
-static int folders_remove(void **state)
+static int folders_remove(void **)
 {
-	(void)state;
 	return rmdir(own) || rmdir(packages);
 }
 

@@ -7,9 +7,8 @@
  */
 #include "tests/failover/keeper_core/story.h"
 
-static void a_wish_waits_for_proof(void **state)
+static void a_wish_waits_for_proof(void **)
 {
-	(void)state;
 	begin(SERVICE, 0, 0);
 	THEN(LOCK(LOCK_HELD), "");
 	THEN(wish(1, 1), "");
@@ -17,9 +16,8 @@ static void a_wish_waits_for_proof(void **state)
 }
 
 /* S11: at the end of a lease all stop at once, so its dependant may still write after the release. */
-static void a_base_on_a_disk_that_cannot_reserve_waits_for_the_lost_node(void **state)
+static void a_base_on_a_disk_that_cannot_reserve_waits_for_the_lost_node(void **)
 {
-	(void)state;
 	for (int is_empty = 0; is_empty < 2; is_empty++) {
 		begin(is_empty ? "" : SERVICE, 1, 0);
 		order.is_base = core.run.is_unreserved = 1;
@@ -29,9 +27,8 @@ static void a_base_on_a_disk_that_cannot_reserve_waits_for_the_lost_node(void **
 	}
 }
 
-static void a_database_starts_ahead_of_its_address(void **state)
+static void a_database_starts_ahead_of_its_address(void **)
 {
-	(void)state;
 	begin(DISK ADDRESS SERVICE, 1, 0);
 	THEN(LOCK(LOCK_HELD), "start1");
 	THEN(DONE(1), "defer2");
@@ -51,9 +48,8 @@ static void a_database_starts_ahead_of_its_address(void **state)
 	THEN(DONE(1), "start2");
 }
 
-static void only_the_first_service_goes_ahead(void **state)
+static void only_the_first_service_goes_ahead(void **)
 {
-	(void)state;
 	begin(ADDRESS SERVICE "service_name m\nservice_cmd /m\n", 1, 0);
 	THEN(LOCK(LOCK_HELD), "defer1");
 	THEN(DONE(1), "start2");
@@ -62,9 +58,8 @@ static void only_the_first_service_goes_ahead(void **state)
 	THEN(DONE(1), "start3");
 }
 
-static void a_base_restarts_an_agent_after_its_dependants(void **state)
+static void a_base_restarts_an_agent_after_its_dependants(void **)
 {
-	(void)state;
 	running(AGENT "agent_restart 9\n" SERVICE "service_name t\nservice_cmd /t\n", 0);
 	order.is_base = 1;
 	tell(COPY_RUNNING, PROVEN_ALL);
@@ -83,9 +78,8 @@ static void a_base_restarts_an_agent_after_its_dependants(void **state)
 	assert_false(core.run.is_cycling);
 }
 
-static void maintenance_does_not_end_a_restart_that_fails(void **state)
+static void maintenance_does_not_end_a_restart_that_fails(void **)
 {
-	(void)state;
 	running(AGENT "agent_restart 9\n", 0);
 	THEN(after(60000), "check1");
 	THEN(FAILS(1), "stop1");
@@ -95,9 +89,8 @@ static void maintenance_does_not_end_a_restart_that_fails(void **state)
 	assert_true(core.run.is_cycling);
 }
 
-static void a_start_that_fails_in_maintenance_stays_spared(void **state)
+static void a_start_that_fails_in_maintenance_stays_spared(void **)
 {
-	(void)state;
 	begin(AGENT, 0, PROVEN_ALL);
 	maintain(1);
 	THEN(LOCK(LOCK_HELD), "start1");
@@ -106,9 +99,8 @@ static void a_start_that_fails_in_maintenance_stays_spared(void **state)
 	assert_true(core.run.failure && core.run.is_spared);
 }
 
-static void so_does_one_that_has_run_nothing(void **state)
+static void so_does_one_that_has_run_nothing(void **)
 {
-	(void)state;
 	for (int is_unprepared = 0; is_unprepared < 2; is_unprepared++) {
 		begin(SCRIPT, 0, PROVEN_ALL);
 		THEN(LOCK(LOCK_HELD), "start1");
@@ -121,9 +113,8 @@ static void so_does_one_that_has_run_nothing(void **state)
 	}
 }
 
-static void after_maintenance_the_mounts_are_checked_first(void **state)
+static void after_maintenance_the_mounts_are_checked_first(void **)
 {
-	(void)state;
 	for (int is_well = 0; is_well < 2; is_well++) {
 		running(DISK SERVICE, 1);
 		order.is_maintained = 1;
@@ -138,9 +129,8 @@ static void after_maintenance_the_mounts_are_checked_first(void **state)
 	}
 }
 
-static void the_first_check_after_maintenance_is_excused(void **state)
+static void the_first_check_after_maintenance_is_excused(void **)
 {
-	(void)state;
 	for (int is_stopped = 0; is_stopped < 2; is_stopped++)
 		for (int is_agent = 0; is_agent < 2; is_agent++) {
 			running(is_agent ? AGENT : ADDRESS, 0);
@@ -164,9 +154,8 @@ static void the_first_check_after_maintenance_is_excused(void **state)
 	assert_false(core.run.fails_fast);
 }
 
-static void a_daemon_outside_its_group_starts_again_inside(void **state)
+static void a_daemon_outside_its_group_starts_again_inside(void **)
 {
-	(void)state;
 	has_processes = 1;
 	running(AGENT, 0);
 	maintain(1);
@@ -186,9 +175,8 @@ static void a_daemon_outside_its_group_starts_again_inside(void **state)
 	THEN(DONE(1), "");
 }
 
-static void what_is_started_by_hand_after_a_refused_restart_gets_its_stop(void **state)
+static void what_is_started_by_hand_after_a_refused_restart_gets_its_stop(void **)
 {
-	(void)state;
 	running(AGENT "agent_restart unlimited\n", 0);
 	THEN(after(60000), "check1");
 	THEN(FAILS(1), "stop1");
@@ -198,9 +186,8 @@ static void what_is_started_by_hand_after_a_refused_restart_gets_its_stop(void *
 	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
 }
 
-static void so_does_what_waits_for_the_restart_of_another(void **state)
+static void so_does_what_waits_for_the_restart_of_another(void **)
 {
-	(void)state;
 	running(AGENT "agent_restart unlimited\nagent_name b\nagent_type ocf:p:b\n", 0);
 	THEN(after(60000), "check1 check2");
 	THEN(DONE(2), "");
@@ -213,9 +200,8 @@ static void so_does_what_waits_for_the_restart_of_another(void **state)
 	THEN(DONE(2), "stop1");
 }
 
-static void what_an_attach_finds_does_not_fail_fast(void **state)
+static void what_an_attach_finds_does_not_fail_fast(void **)
 {
-	(void)state;
 	for (int is_agent = 0; is_agent < 2; is_agent++) {
 		running(is_agent ? AGENT "agent_fail_fast_enabled yes\n" : ADDRESS, 0);
 		order.is_by_hand = 1;
@@ -229,13 +215,12 @@ static void what_an_attach_finds_does_not_fail_fast(void **state)
 	}
 }
 
-static void some_wait_for_the_address(void **state)
+static void some_wait_for_the_address(void **)
 {
 	static const char *const texts[] = { (ADDRESS SCRIPT SERVICE),
 					     ("ip_wait yes\n" ADDRESS SERVICE),
 					     ("takeover_proof all\n" SERVICE) };
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		begin(texts[i], 1, PROVEN_DATA | PROVEN_PROCESSES);
 		THEN(LOCK(LOCK_HELD), "");
@@ -244,9 +229,8 @@ static void some_wait_for_the_address(void **state)
 }
 
 /* Neither failure has a reset in the matrix. */
-static void an_address_never_fails_fast(void **state)
+static void an_address_never_fails_fast(void **)
 {
-	(void)state;
 	begin(ADDRESS, 0, PROVEN_ALL);
 	THEN(LOCK(LOCK_HELD), "start1");
 	FAILS(1);
@@ -264,9 +248,8 @@ static void restarts(void)
 	THEN(DONE(1), "");
 }
 
-static void restarts_count_in_a_window(void **state)
+static void restarts_count_in_a_window(void **)
 {
-	(void)state;
 	running(SERVICE "service_restart 1\nservice_restart_window 60\n", 0);
 	restarts();
 	after(60000);
@@ -279,9 +262,8 @@ static void restarts_count_in_a_window(void **state)
 	THEN(DIES(1), "[failing]");
 }
 
-static void what_is_given_back_is_unleased_until_it_is_attached(void **state)
+static void what_is_given_back_is_unleased_until_it_is_attached(void **)
 {
-	(void)state;
 	running(ADDRESS, 1);
 	assert_false(keep_is_unleased(&core));
 	order.is_by_hand = 1;
@@ -295,9 +277,8 @@ static void what_is_given_back_is_unleased_until_it_is_attached(void **state)
 	assert_false(keep_is_unleased(&core));
 }
 
-static void an_address_is_detached_until_its_attach_succeeds(void **state)
+static void an_address_is_detached_until_its_attach_succeeds(void **)
 {
-	(void)state;
 	running(ADDRESS, 1);
 	order.is_maintained = 1;
 	THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
@@ -315,9 +296,8 @@ static void an_address_is_detached_until_its_attach_succeeds(void **state)
 	assert_false(keep_is_unleased(&core));
 }
 
-static void a_detach_that_failed_is_undone_too(void **state)
+static void a_detach_that_failed_is_undone_too(void **)
 {
-	(void)state;
 	running(ADDRESS, 1);
 	THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
 	assert_true(keep_is_unleased(&core));
@@ -335,9 +315,8 @@ static void a_detach_that_failed_is_undone_too(void **state)
 	THEN(ends(1, OUTCOME_VANISHED), "attach1");
 }
 
-static void a_check_is_no_attach(void **state)
+static void a_check_is_no_attach(void **)
 {
-	(void)state;
 	running(ADDRESS, 1);
 	order.is_by_hand = 1;
 	tell(COPY_RUNNING, PROVEN_ALL);
@@ -348,9 +327,8 @@ static void a_check_is_no_attach(void **state)
 	THEN(LOCK(LOCK_HELD), "attach1");
 }
 
-static void a_promotion_waits_for_its_proof(void **state)
+static void a_promotion_waits_for_its_proof(void **)
 {
-	(void)state;
 	running("package_type promotable\n" AGENT, 0);
 	THEN(tell(COPY_PROMOTED, 0), "[promoting]");
 	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "promote1");
@@ -363,9 +341,8 @@ static void promoted(void)
 	THEN(DONE(1), "[promoted]");
 }
 
-static void a_role_outlasts_a_detach_or_the_copy_fails(void **state)
+static void a_role_outlasts_a_detach_or_the_copy_fails(void **)
 {
-	(void)state;
 	for (int has_changed = 0; has_changed < 2; has_changed++) {
 		promoted();
 		THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
@@ -380,12 +357,11 @@ static void a_role_outlasts_a_detach_or_the_copy_fails(void **state)
 	}
 }
 
-static void what_is_cut_short_is_killed_before_its_stop(void **state)
+static void what_is_cut_short_is_killed_before_its_stop(void **)
 {
 	static const char *const texts[] = { DISK, SCRIPT, (AGENT "agent_disks_only yes\n"),
 					     SERVICE };
 
-	(void)state;
 	for (int is_hurried = 0; is_hurried < 2; is_hurried++) {
 		begin(AGENT, 1, PROVEN_ALL);
 		THEN(LOCK(LOCK_HELD), "start1");
@@ -417,9 +393,8 @@ static void what_is_cut_short_is_killed_before_its_stop(void **state)
 	assert_false(core.items[1].is_midway);
 }
 
-static void a_restart_waits_for_fresh_checks(void **state)
+static void a_restart_waits_for_fresh_checks(void **)
 {
-	(void)state;
 	running(DISK SCRIPT AGENT SERVICE "service_restart 3\n", 1);
 	THEN(DIES(4), "stop4");
 	THEN(DONE(4), "check1 check3");
@@ -471,9 +446,8 @@ static void a_restart_waits_for_fresh_checks(void **state)
 	THEN(DONE(1), "start2");
 }
 
-static void what_follows_an_agent_restarts_with_it(void **state)
+static void what_follows_an_agent_restarts_with_it(void **)
 {
-	(void)state;
 	running(AGENT "agent_restart 1\n" SERVICE "service_name t\nservice_cmd /t\n", 0);
 	THEN(after(60000), "check1");
 	THEN(FAILS(1), "stop3");
@@ -498,9 +472,8 @@ static void what_follows_an_agent_restarts_with_it(void **state)
 	THEN(DONE(1), "start2");
 }
 
-static void no_promotion_on_an_order_from_before_maintenance(void **state)
+static void no_promotion_on_an_order_from_before_maintenance(void **)
 {
-	(void)state;
 	/* The admin has demoted it, and a check has seen that or not. */
 	for (int is_seen = 0; is_seen < 2; is_seen++) {
 		promoted();
@@ -523,9 +496,8 @@ static void no_promotion_on_an_order_from_before_maintenance(void **state)
 }
 
 /* Its agent may withdraw its score when it starts again. */
-static void a_promoted_copy_does_not_restart_in_place(void **state)
+static void a_promoted_copy_does_not_restart_in_place(void **)
 {
-	(void)state;
 	promoted();
 	THEN(after(60000), "check1");
 	THEN(FAILS(1), "[failing]");
@@ -544,9 +516,8 @@ static void a_promoted_copy_does_not_restart_in_place(void **state)
 	THEN(FAILS(1), "[failing]");
 }
 
-static void a_role_is_unsure_until_a_check_after_maintenance(void **state)
+static void a_role_is_unsure_until_a_check_after_maintenance(void **)
 {
-	(void)state;
 	for (int has_changed = 0; has_changed < 2; has_changed++) {
 		running("package_type promotable\n" AGENT "agent_restart 3\n", 0);
 		assert_false(keep_is_role_unsure(&core));
@@ -566,9 +537,8 @@ static void a_role_is_unsure_until_a_check_after_maintenance(void **state)
 	}
 }
 
-static void no_role_changes_while_an_earlier_agent_restarts(void **state)
+static void no_role_changes_while_an_earlier_agent_restarts(void **)
 {
-	(void)state;
 	running("package_type promotable\nagent_name m\nagent_type lsb:m\nagent_restart 1\n" AGENT
 			SERVICE,
 		0);

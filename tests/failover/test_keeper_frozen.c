@@ -7,15 +7,13 @@
  */
 #include "tests/failover/keeper_core/story.h"
 
-static int thaw(void **state)
+static int thaw(void **)
 {
-	(void)state;
 	return is_frozen = 0;
 }
 
-static void a_start_waits_beyond_all_timeouts(void **state)
+static void a_start_waits_beyond_all_timeouts(void **)
 {
-	(void)state;
 	begin("run_script_timeout 5\n" SCRIPT SERVICE, 0, PROVEN_ALL);
 	THEN(LOCK(LOCK_HELD), "start1");
 	is_frozen = 1;
@@ -27,18 +25,16 @@ static void a_start_waits_beyond_all_timeouts(void **state)
 	THEN(DONE(2), "[running]");
 }
 
-static void a_script_that_has_waited_gets_no_stop(void **state)
+static void a_script_that_has_waited_gets_no_stop(void **)
 {
-	(void)state;
 	begin(SCRIPT, 0, PROVEN_ALL);
 	is_frozen = 1;
 	THEN(LOCK(LOCK_HELD), "");
 	THEN(tell(COPY_HALTED, 0), "clear0 [halting]");
 }
 
-static void an_address_without_a_lease_has_not_failed(void **state)
+static void an_address_without_a_lease_has_not_failed(void **)
 {
-	(void)state;
 	begin(ADDRESS, 0, PROVEN_ALL);
 	THEN(LOCK(LOCK_HELD), "start1");
 	is_frozen = 1;
@@ -48,9 +44,8 @@ static void an_address_without_a_lease_has_not_failed(void **state)
 	THEN(after(100), "start1");
 }
 
-static void a_promotion_waits(void **state)
+static void a_promotion_waits(void **)
 {
-	(void)state;
 	running("package_type promotable\n" AGENT, 0);
 	is_frozen = 1;
 	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "[promoting]");
@@ -58,9 +53,8 @@ static void a_promotion_waits(void **state)
 	THEN(after(100), "promote1");
 }
 
-static void a_restart_does_not(void **state)
+static void a_restart_does_not(void **)
 {
-	(void)state;
 	running(SERVICE "service_restart 1\n", 0);
 	is_frozen = 1;
 	THEN(DIES(1), "stop1");

@@ -7,9 +7,8 @@
  */
 #include "tests/failover/keeper_core/story.h"
 
-static void the_start_of_a_guest_finishes_or_leaves_something(void **state)
+static void the_start_of_a_guest_finishes_or_leaves_something(void **)
 {
-	(void)state;
 	for (int hangs = 0; hangs < 2; hangs++) {
 		begin("halt_script_timeout 1\nagent_name a\nagent_type "
 		      "ocf:heartbeat:VirtualDomain\nagent_parameter "
@@ -33,9 +32,8 @@ static void the_start_of_a_guest_finishes_or_leaves_something(void **state)
 	}
 }
 
-static void each_stop_has_its_drain_until_the_lease_ends(void **state)
+static void each_stop_has_its_drain_until_the_lease_ends(void **)
 {
-	(void)state;
 	running(AGENT "agent_restart 9\n", 0);
 	THEN(after(60000), "check1");
 	THEN(FAILS(1), "stop1");
@@ -52,18 +50,16 @@ static void each_stop_has_its_drain_until_the_lease_ends(void **state)
 	assert_false(core.run.halt_failure);
 }
 
-static void nothing_drains_while_lockd_ends_the_lock(void **state)
+static void nothing_drains_while_lockd_ends_the_lock(void **)
 {
-	(void)state;
 	running(AGENT, 0);
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
 	core.is_doomed = 1;
 	THEN(ends(1, OUTCOME_LINGERS), "kill1");
 }
 
-static void the_drain_of_a_script_without_a_timeout_ends_too(void **state)
+static void the_drain_of_a_script_without_a_timeout_ends_too(void **)
 {
-	(void)state;
 	running("external_script /x\n", 0);
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
 	THEN(ends(1, OUTCOME_LINGERS), "drain1");
@@ -73,9 +69,8 @@ static void the_drain_of_a_script_without_a_timeout_ends_too(void **state)
 	assert_false(core.run.halt_failure);
 }
 
-static void an_agent_that_has_lost_its_mount_in_maintenance_does_not_block(void **state)
+static void an_agent_that_has_lost_its_mount_in_maintenance_does_not_block(void **)
 {
-	(void)state;
 	running(DISK AGENT, 0);
 	maintain(1);
 	THEN(maintain(0), "check1 check2");
@@ -88,9 +83,8 @@ static void an_agent_that_has_lost_its_mount_in_maintenance_does_not_block(void 
 	assert_true(core.run.has_leftovers);
 }
 
-static void an_agent_blocks_only_until_it_is_known_to_be_baseless(void **state)
+static void an_agent_blocks_only_until_it_is_known_to_be_baseless(void **)
 {
-	(void)state;
 	running(AGENT, 0);
 	tell(COPY_HALTED, 0);
 	while (core.items[1].call)
@@ -103,9 +97,8 @@ static void an_agent_blocks_only_until_it_is_known_to_be_baseless(void **state)
 	assert_true(core.run.has_leftovers);
 }
 
-static void a_lost_lock_kills_at_once(void **state)
+static void a_lost_lock_kills_at_once(void **)
 {
-	(void)state;
 	running(SERVICE "service_restart unlimited\n", 1);
 	THEN(LOCK(LOCK_LOST), "kill-all kill1 [halting]");
 	THEN(DIES(1), "");
@@ -118,9 +111,8 @@ static const char *unforked(int64_t ms)
 }
 
 /* The stop of a script has no deadline of its own. */
-static void a_halt_that_cannot_fork_kills_after_a_minute(void **state)
+static void a_halt_that_cannot_fork_kills_after_a_minute(void **)
 {
-	(void)state;
 	running("external_script /x\n", 0);
 	THEN(unforked(600000), "");
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
@@ -129,9 +121,8 @@ static void a_halt_that_cannot_fork_kills_after_a_minute(void **state)
 	assert_int_equal(core.run.halt_failure, FAILURE_HALT_TIMEOUT);
 }
 
-static void a_script_keeps_its_time_after_a_lost_lock_only_if_its_disks_are_guarded(void **state)
+static void a_script_keeps_its_time_after_a_lost_lock_only_if_its_disks_are_guarded(void **)
 {
-	(void)state;
 	for (int row = 0; row < 4; row++) {
 		static const int ms[] = { 9000, 9000, 29000, 119000 };
 
@@ -158,9 +149,8 @@ static const char *ladder(const char *lines, int is_guarded)
 	return DONE(0);
 }
 
-static void the_ladder_of_a_stop(void **state)
+static void the_ladder_of_a_stop(void **)
 {
-	(void)state;
 	THEN(ladder(DISK, 1), "revoke");
 	THEN(LOCK(LOCK_PENDING), "");
 	THEN(after(60000), "[blocked]");
@@ -198,9 +188,8 @@ static void the_ladder_of_a_stop(void **state)
 	assert_int_equal(core.run.failure, FAILURE_LOCK);
 }
 
-static void a_diskless_package_hurries(void **state)
+static void a_diskless_package_hurries(void **)
 {
-	(void)state;
 	running(DISK SCRIPT, 1);
 	order.is_diskless = 1;
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop2 [halting]");
@@ -218,9 +207,8 @@ static void a_diskless_package_hurries(void **state)
 	THEN(after(5000), "");
 }
 
-static void an_agent_that_has_never_worked_blocks_only_by_its_processes(void **state)
+static void an_agent_that_has_never_worked_blocks_only_by_its_processes(void **)
 {
-	(void)state;
 	for (int i = 0; i < 4; i++) {
 		const int is_guarded = i & 1, is_empty = i & 2;
 
@@ -246,9 +234,8 @@ static void an_agent_that_has_never_worked_blocks_only_by_its_processes(void **s
 	assert_false(core.items[1].is_given_up);
 }
 
-static void a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all(void **state)
+static void a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all(void **)
 {
-	(void)state;
 	for (int waits_for_all = 0; waits_for_all < 2; waits_for_all++) {
 		begin(waits_for_all ? "takeover_proof all\n" DISK : DISK, 1, PROVEN_ALL);
 		THEN(LOCK(LOCK_HELD), "start1");
@@ -260,9 +247,8 @@ static void a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all(void 
 	}
 }
 
-static void a_stuck_unmount_is_tried_again_when_its_group_has_stopped(void **state)
+static void a_stuck_unmount_is_tried_again_when_its_group_has_stopped(void **)
 {
-	(void)state;
 	running("vg v\n" DISK, 1);
 	THEN(tell(COPY_HALTED, 0), "stop2 [halting]");
 	for (int i = 0; i < 3; i++)
@@ -273,12 +259,11 @@ static void a_stuck_unmount_is_tried_again_when_its_group_has_stopped(void **sta
 	THEN(DONE(0), "release");
 }
 
-static void a_stuck_agent_is_tried_again_when_its_server_has_stopped(void **state)
+static void a_stuck_agent_is_tried_again_when_its_server_has_stopped(void **)
 {
 	static const char *const packages[] = { DISK SERVICE AGENT,
 						DISK "systemd_unit u.service\n" AGENT };
 
-	(void)state;
 	for (int p = 0; p < 2; p++) {
 		running(packages[p], 1);
 		THEN(tell(COPY_HALTED, 0), "stop3 [halting]");
@@ -293,9 +278,8 @@ static void a_stuck_agent_is_tried_again_when_its_server_has_stopped(void **stat
 	}
 }
 
-static void haste_is_no_failure(void **state)
+static void haste_is_no_failure(void **)
 {
-	(void)state;
 	running(SCRIPT SERVICE, 0);
 	order.stop_by = mono_add_ms(now, 4000);
 	THEN(tell(COPY_HALTED, 0), "stop2 [halting]");
@@ -306,9 +290,8 @@ static void haste_is_no_failure(void **state)
 	assert_int_equal(core.run.halt_failure, FAILURE_NONE);
 }
 
-static void a_script_that_has_not_cleared_up_may_have_left_something(void **state)
+static void a_script_that_has_not_cleared_up_may_have_left_something(void **)
 {
-	(void)state;
 	running(SCRIPT, 0);
 	order.stop_by = mono_add_ms(now, 4000);
 	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
@@ -336,9 +319,8 @@ static void a_script_that_has_not_cleared_up_may_have_left_something(void **stat
 	assert_int_equal(core.run.halt_failure, FAILURE_HALT);
 }
 
-static void a_start_that_has_vanished_is_stopped(void **state)
+static void a_start_that_has_vanished_is_stopped(void **)
 {
-	(void)state;
 	for (int is_agent = 0; is_agent < 2; is_agent++) {
 		begin(is_agent ? AGENT : SCRIPT, 0, PROVEN_ALL);
 		THEN(LOCK(LOCK_HELD), "start1");

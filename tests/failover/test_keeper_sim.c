@@ -116,9 +116,8 @@ static void play(uint64_t seed)
 	sim_end(&sim);
 }
 
-static void nothing_starts_early_and_nothing_is_left(void **state)
+static void nothing_starts_early_and_nothing_is_left(void **)
 {
-	(void)state;
 	sim_play(&sim, 2000, play);
 }
 

@@ -7,9 +7,8 @@
  */
 #include "tests/failover/keeper_core/story.h"
 
-static void what_is_ahead_of_its_address_neither_times_out_nor_fails(void **state)
+static void what_is_ahead_of_its_address_neither_times_out_nor_fails(void **)
 {
-	(void)state;
 	for (int has_started = 0; has_started < 2; has_started++) {
 		begin(ADDRESS SERVICE, 1, 0);
 		THEN(LOCK(LOCK_HELD), "defer1");
@@ -26,9 +25,8 @@ static void what_is_ahead_of_its_address_neither_times_out_nor_fails(void **stat
 	}
 }
 
-static void a_halt_gets_no_more_time_back_than_it_had(void **state)
+static void a_halt_gets_no_more_time_back_than_it_had(void **)
 {
-	(void)state;
 	running("halt_script_timeout 5\n" DISK SERVICE, 0);
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop2 [halting]");
 	THEN(after(4000), "");
@@ -37,9 +35,8 @@ static void a_halt_gets_no_more_time_back_than_it_had(void **state)
 	assert_int_equal(mono_left_ms(now, core.run.halt_until), 5000);
 }
 
-static void an_order_to_a_keeper_that_was_away_makes_no_start_late(void **state)
+static void an_order_to_a_keeper_that_was_away_makes_no_start_late(void **)
 {
-	(void)state;
 	begin("run_script_timeout 3\n" SCRIPT SERVICE, 1, PROVEN_ALL);
 	THEN(LOCK(LOCK_HELD), "start1");
 	now = mono_add_ms(now, 9000);
@@ -56,9 +53,8 @@ static const char *stall(int64_t ms)
 	return step((struct keep_event){ .stalled_ms = ms });
 }
 
-static void five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts(void **state)
+static void five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts(void **)
 {
-	(void)state;
 	begin("run_script_timeout 5\n" SERVICE "service_start_timeout 5\n", 1, PROVEN_ALL);
 	THEN(LOCK(LOCK_HELD), "start1");
 	for (int i = 0; i < 5; i++)
@@ -80,9 +76,8 @@ static void five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts(void **s
 }
 
 /* S5: a script on disks that cannot reserve could write beside the next holder. */
-static void nothing_prolongs_a_script_after_its_lock_is_lost(void **state)
+static void nothing_prolongs_a_script_after_its_lock_is_lost(void **)
 {
-	(void)state;
 	running(SCRIPT, 0);
 	core.is_doomed = 1;
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "kill1 [halting]");
@@ -90,9 +85,8 @@ static void nothing_prolongs_a_script_after_its_lock_is_lost(void **state)
 	THEN(stall(10000), "cancel1");
 }
 
-static void no_address_puts_off_the_end_of_the_lease(void **state)
+static void no_address_puts_off_the_end_of_the_lease(void **)
 {
-	(void)state;
 	running(ADDRESS, 0);
 	order.stop_by = mono_add_ms(now, 8000);
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
@@ -102,9 +96,8 @@ static void no_address_puts_off_the_end_of_the_lease(void **state)
 	THEN(after(10000), "cancel0");
 }
 
-static void an_address_that_is_held_up_is_no_timeout(void **state)
+static void an_address_that_is_held_up_is_no_timeout(void **)
 {
-	(void)state;
 	begin("run_script_timeout 10\nhalt_script_timeout 10\nexternal_pre_script /p\n" ADDRESS
 		      SCRIPT,
 	      1, PROVEN_ALL);
@@ -131,9 +124,8 @@ static const char *after_with_added(int64_t ms)
 	return step((struct keep_event){ .has_added = 1 });
 }
 
-static void nor_is_an_address_of_cmmodnet(void **state)
+static void nor_is_an_address_of_cmmodnet(void **)
 {
-	(void)state;
 	for (int stays = 0; stays < 2; stays++) {
 		int looks = 0;
 
@@ -152,9 +144,8 @@ static void nor_is_an_address_of_cmmodnet(void **state)
 	}
 }
 
-static void waiting_for_proof_is_not_timed(void **state)
+static void waiting_for_proof_is_not_timed(void **)
 {
-	(void)state;
 	begin("run_script_timeout 10\n" SCRIPT, 0, 0);
 	THEN(after(60000), "");
 	THEN(LOCK(LOCK_HELD), "");
@@ -166,9 +157,8 @@ static void waiting_for_proof_is_not_timed(void **state)
 	assert_int_equal(core.run.failure, FAILURE_START_TIMEOUT);
 }
 
-static void an_unmount_has_time_for_as_long_as_its_disk_writes(void **state)
+static void an_unmount_has_time_for_as_long_as_its_disk_writes(void **)
 {
-	(void)state;
 	running(DISK, 1);
 	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
 	for (int i = 0; i < 5; i++) {
@@ -185,9 +175,8 @@ static void an_unmount_has_time_for_as_long_as_its_disk_writes(void **state)
 	THEN(after(10000), "cancel1");
 }
 
-static void so_has_a_release_for_ten_minutes(void **state)
+static void so_has_a_release_for_ten_minutes(void **)
 {
-	(void)state;
 	running(DISK, 1);
 	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
 	THEN(DONE(1), "clear0");
@@ -200,9 +189,8 @@ static void so_has_a_release_for_ten_minutes(void **state)
 	THEN(after(50000), "revoke");
 }
 
-static void a_check_without_the_daemons_is_excused_for_a_while(void **state)
+static void a_check_without_the_daemons_is_excused_for_a_while(void **)
 {
-	(void)state;
 	running(AGENT "agent_monitor_interval 100\n", 0);
 	THEN(after(100000), "check1");
 	THEN(ends(1, OUTCOME_UNREACHED), "");
@@ -216,9 +204,8 @@ static void a_check_without_the_daemons_is_excused_for_a_while(void **state)
 	THEN(ends(1, OUTCOME_UNREACHED), "[failing]");
 }
 
-static void a_stall_uses_up_no_excuse(void **state)
+static void a_stall_uses_up_no_excuse(void **)
 {
-	(void)state;
 	running(AGENT "agent_monitor_interval 100\n", 0);
 	THEN(after(100000), "check1");
 	THEN(ends(1, OUTCOME_UNREACHED), "");
@@ -235,9 +222,8 @@ static const char *ends_in_lapse(enum keep_outcome outcome)
 		.kind = KEEP_DONE, .item = 1, .outcome = outcome, .lapses[1] = LAPSE_IN_CALL });
 }
 
-static void a_lapse_excuses_ten_failures_and_no_leftovers(void **state)
+static void a_lapse_excuses_ten_failures_and_no_leftovers(void **)
 {
-	(void)state;
 	running(AGENT, 1);
 	for (int i = 0; i <= 10; i++) {
 		assert_int_equal(core.items[1].state, ITEM_UP);
@@ -251,9 +237,8 @@ static void a_lapse_excuses_ten_failures_and_no_leftovers(void **state)
 	assert_true(core.run.has_leftovers);
 }
 
-static void the_wait_for_an_address_is_not_the_time_of_a_call(void **state)
+static void the_wait_for_an_address_is_not_the_time_of_a_call(void **)
 {
-	(void)state;
 	begin(SERVICE "service_start_timeout 5\n", 1, PROVEN_ALL);
 	THEN(LOCK(LOCK_HELD), "start1");
 	now = mono_add_ms(now, 9000);

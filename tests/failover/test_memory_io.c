@@ -23,7 +23,7 @@ void keeper_say(const char *fmt, ...)
 	fail_msg("%s", fmt);
 }
 
-static void every_flag_of_an_item_is_handed_on(void **state)
+static void every_flag_of_an_item_is_handed_on(void **)
 {
 	static const struct package package = { .name = "db" };
 	static struct memory former, next;
@@ -33,7 +33,6 @@ static void every_flag_of_an_item_is_handed_on(void **state)
 	struct err err;
 	int is_known;
 
-	(void)state;
 	assert_non_null(mkdtemp(folder));
 	setenv("HOLDFAST_PACKAGES_DIR", folder, 1);
 	mkdir(keeper_path(path, "db", ""), 0700);

@@ -23,15 +23,13 @@ mono_t clock_now(void)
 	return now = mono_add_ms(now, 60000);
 }
 
-unsigned storage_guards(const struct keeper *keeper)
+unsigned storage_guards(const struct keeper *)
 {
-	(void)keeper;
 	return 1;
 }
 
-void keeper_say(const char *format, ...)
+void keeper_say(const char *, ...)
 {
-	(void)format;
 }
 
 static int affirms(const struct keeper *keeper, const struct resource *resource)
@@ -46,12 +44,11 @@ static int hangs(const struct keeper *keeper, const struct resource *resource)
 }
 
 /* S1, S5: else a takeover would not wait for the end of the processes. */
-static void disks_that_hang_are_not_guarded(void **state)
+static void disks_that_hang_are_not_guarded(void **)
 {
 	const struct keeper keeper = { .order.stop_by = MONO_NEVER };
 	static const struct resource group = { .kind = RESOURCE_VOLUMES };
 
-	(void)state;
 	assert_true(storage_is_guarded_in_time(&keeper, &group, "vg", affirms));
 	assert_false(storage_is_guarded_in_time(&keeper, &group, "vg", hangs));
 	assert_false(storage_is_guarded_in_time(&keeper, &group, "vg", affirms));

@@ -38,9 +38,8 @@ static void refused(int rc, const char *part)
 		fail_msg("wanted \"%s\", got %d \"%s\"", part, rc, err.text);
 }
 
-static void defaults_are_filled_in(void **state)
+static void defaults_are_filled_in(void **)
 {
-	(void)state;
 	assert_int_equal(read_as(&p, "p", "service_name s\nservice_cmd x"), 0);
 	assert_true(p.auto_run && p.copies == 1 && p.threshold == 1 && p.run_ms == UINT32_MAX);
 	assert_true(p.stickiness == PACKAGE_INFINITY && p.resources[0].halt_ms == 30000);
@@ -51,9 +50,8 @@ static void defaults_are_filled_in(void **state)
 		    p.copies == CLUSTER_NODES_MAX);
 }
 
-static void values_reach_their_fields(void **state)
+static void values_reach_their_fields(void **)
 {
-	(void)state;
 	assert_int_equal(read_as(&p, "p",
 				 "node_name a -infinity\r\nrun_script_timeout 1.5\npev_x \"\"\n"
 				 "dependency_name d\ndependency_condition q=DOWN\n"
@@ -70,9 +68,8 @@ static void values_reach_their_fields(void **state)
 	assert_string_equal(p.resources[3].name, "u");
 }
 
-static void spellings_of_pacemaker_are_read(void **state)
+static void spellings_of_pacemaker_are_read(void **)
 {
-	(void)state;
 	assert_int_equal(read_as(&p, "p",
 				 "failure_window 1h\nagent_name x\nagent_type ocf::heartbeat:X\n"
 				 "agent_monitor_interval 30s\nagent_monitor_timeout 1050ms\n"
@@ -89,7 +86,7 @@ static void spellings_of_pacemaker_are_read(void **state)
 	refused(read_as(&p, "p", "weight_name w\nweight_value 1s"), "f:3: weight_value");
 }
 
-static void faults_name_their_line(void **state)
+static void faults_name_their_line(void **)
 {
 	static const char *const cases[][2] = {
 		{ "servce_name hush", "f:2: unknown name servce_name" },
@@ -123,7 +120,6 @@ static void faults_name_their_line(void **state)
 	};
 	char many[2 * PACKAGE_TEXT_MAX] = "";
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		refused(read_as(&p, "p", cases[i][0]), cases[i][1]);
 	refused(read_as(&p, "../p", ""), "f:1: package_name");
@@ -134,9 +130,8 @@ static void faults_name_their_line(void **state)
 	refused(read_as(&p, "p", many), "too long");
 }
 
-static void secrets_are_left_out(void **state)
+static void secrets_are_left_out(void **)
 {
-	(void)state;
 	assert_int_equal(
 		read_as(&p, "p",
 			"pev_a hush\nservice_name s\nservice_cmd /x hush\n"
@@ -150,9 +145,8 @@ static void secrets_are_left_out(void **state)
 	assert_true(package_runs_same(&p, &q));
 }
 
-static void withheld_values_do_not_clash(void **state)
+static void withheld_values_do_not_clash(void **)
 {
-	(void)state;
 	assert_int_equal(read_as(&p, "p",
 				 "agent_name a\nagent_type ocf:heartbeat:Filesystem\n"
 				 "agent_parameter directory /a\n"
@@ -162,9 +156,8 @@ static void withheld_values_do_not_clash(void **state)
 	assert_int_equal(package_read(&q, "f", text, package_write(&p, 0, text), &err), 0);
 }
 
-static void placement_is_nothing_to_a_keeper(void **state)
+static void placement_is_nothing_to_a_keeper(void **)
 {
-	(void)state;
 	assert_int_equal(
 		read_as(&p, "p", "vg v") || read_as(&q, "p", "priority 3\nvg v\nip_wait AUTO"), 0);
 	assert_true(package_runs_same(&p, &q));
@@ -177,7 +170,7 @@ static void placement_is_nothing_to_a_keeper(void **state)
 #define MYSQL_Y "agent_name y\nagent_type ocf:heartbeat:mysql\nagent_parameter "
 #define SCRIPT(name) "agent_name x\nagent_type heartbeat:" name "\nagent_parameter "
 
-static void rules_across_packages(void **state)
+static void rules_across_packages(void **)
 {
 	static const struct cluster_conf conf = { .node_set = 1,
 						  .heartbeats_count = 1,
@@ -298,7 +291,6 @@ static void rules_across_packages(void **state)
 	};
 	const struct package *const both[] = { &p, NULL, &q };
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(read_as(&p, "p", cases[i][0]) || read_as(&q, "q", cases[i][1]), 0);
 		if (cases[i][2])
@@ -317,9 +309,8 @@ static int merge(const char *script)
 	return control_script_merge(&p, "/s", script, text, &err);
 }
 
-static void arrays_become_resources(void **state)
+static void arrays_become_resources(void **)
 {
-	(void)state;
 	assert_int_equal(
 		merge(". /etc/cmcluster.conf\nexport D='/o' # it's\n#VG[1]=no\nMD[0]=\"\"\n"
 		      "VG[0]=v\nLV[0]=/dev/${VG[0]}/l; FS[0]=$D; FS_MOUNT_OPT[0]=\"-o rw\"\n"
@@ -339,9 +330,8 @@ static void arrays_become_resources(void **state)
 	assert_non_null(strstr(text, "vg v\nvg v2\nip_address 10.0.0.9\n"));
 }
 
-static void sgconf_is_written_out(void **state)
+static void sgconf_is_written_out(void **)
 {
-	(void)state;
 	assert_int_equal(read_as(&p, "p",
 				 "run_script $SGCONF/r\nhalt_script ${SGCONF}/h\n"
 				 "service_name s\nservice_cmd \"$SGCONF/s $X\"\npev_a $SGCONF/a"),
@@ -358,14 +348,13 @@ static void sgconf_is_written_out(void **state)
 	assert_non_null(strstr(text, "service_cmd /etc/cmcluster/b\n"));
 }
 
-static void other_scripts_are_simply_run(void **state)
+static void other_scripts_are_simply_run(void **)
 {
-	(void)state;
 	assert_int_equal(merge("cmrunserv b /b" CUSTOMER), 0);
 	assert_int_equal(merge("IP[0]=10.0.0.9\ncmmodnet -a -i ${IP[0]} 10.0.0.0"), 0);
 }
 
-static void no_array_is_guessed_or_dropped(void **state)
+static void no_array_is_guessed_or_dropped(void **)
 {
 	static const char *const cases[] = {
 		"\nVG[0]=$(x)" CUSTOMER,
@@ -386,7 +375,6 @@ static void no_array_is_guessed_or_dropped(void **state)
 		"x && {\nVG[0]=v\n}" CUSTOMER,
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		refused(merge(cases[i]), "/s:2: ");
 	assert_int_equal(merge("VG[0]=v" CUSTOMER "\n# it's IP[0]=x\nFS_MOUNT_OPT[$F]=x; RLV[0]=x\n"
@@ -394,7 +382,7 @@ static void no_array_is_guessed_or_dropped(void **state)
 			 1);
 }
 
-static void edits_are_judged(void **state)
+static void edits_are_judged(void **)
 {
 	static const struct {
 		const char *edit;
@@ -415,7 +403,6 @@ static void edits_are_judged(void **state)
 				   "SUBNET[0]=10.0.0.0; SERVICE_NAME[0]=b; SERVICE_CMD[0]=b\n";
 	char script[512];
 
-	(void)state;
 	snprintf(script, sizeof script, "%s" CUSTOMER, head);
 	assert_int_equal(merge(script), 1);
 	assert_int_equal(package_read(&p, "p", text, strlen(text), &err), 0);
@@ -426,9 +413,8 @@ static void edits_are_judged(void **state)
 	}
 }
 
-static void options_of_a_mount_are_whole_words(void **state)
+static void options_of_a_mount_are_whole_words(void **)
 {
-	(void)state;
 	assert_true(options_bind("-o ro,bind") && options_bind("-orbind") &&
 		    options_bind("--bind"));
 	assert_false(options_bind("-o comment=bind") || options_bind(NULL));
@@ -446,7 +432,7 @@ static void options_of_a_mount_are_whole_words(void **state)
 		    options_follow_source("-o bind,rshared"));
 }
 
-static void no_other_word_reaches_mount(void **state)
+static void no_other_word_reaches_mount(void **)
 {
 	static const char *const plain[] = {
 		"",    "ro,x",	      "ro -v",	     "-o a -o b",  "-vro a",
@@ -457,7 +443,6 @@ static void no_other_word_reaches_mount(void **state)
 		"-",	   "--",      "--source=/dev/sdb", "-L bind",	    "-f",  " -r"
 	};
 
-	(void)state;
 	assert_true(options_are_plain(NULL));
 	for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
 		assert_true(options_are_plain(plain[i]));

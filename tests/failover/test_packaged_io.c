@@ -74,9 +74,8 @@ static void copy_runs(void)
 }
 
 /* The first test, for no lease must have been heard of. */
-static void a_copy_stops_though_clusterd_has_never_answered(void **state)
+static void a_copy_stops_though_clusterd_has_never_answered(void **)
 {
-	(void)state;
 	copy_runs();
 	machine_settle();
 	assert_int_equal(db->order.wanted, COPY_RUNNING);
@@ -86,12 +85,11 @@ static void a_copy_stops_though_clusterd_has_never_answered(void **state)
 	assert_int_equal(db->order.wanted, COPY_HALTED);
 }
 
-static void an_order_that_cannot_be_read_is_no_halt(void **state)
+static void an_order_that_cannot_be_read_is_no_halt(void **)
 {
 	struct err err;
 	json_t *by_hand;
 
-	(void)state;
 	order_put(COPY_RUNNING);
 	report_put(COPY_RUNNING);
 	assert_int_equal(keeper_file_put("db", "order", "{"), 0);
@@ -107,26 +105,24 @@ static void an_order_that_cannot_be_read_is_no_halt(void **state)
 	assert_false(machine_is_unsure());
 }
 
-static void the_claim_of_a_start_by_hand_is_no_package(void **state)
+static void the_claim_of_a_start_by_hand_is_no_package(void **)
 {
 	char path[PATH_MAX];
 	struct err err;
 
-	(void)state;
 	close(keepers_claim(&err));
 	uv_run(&packaged.loop, UV_RUN_NOWAIT);
 	assert_int_equal(unlink(keeper_path(path, ".claim", "")), 0);
 	assert_false(machine_local(".claim")->has_keeper);
 }
 
-static void claims_on_one_machine_exclude_each_other(void **state)
+static void claims_on_one_machine_exclude_each_other(void **)
 {
 	char path[PATH_MAX];
 	struct err err;
 	const int claim = keepers_claim(&err),
 		  other = open(keeper_path(path, ".claim", ""), O_RDONLY);
 
-	(void)state;
 	assert_int_equal(flock(other, LOCK_SH | LOCK_NB), -1);
 	close(claim);
 	assert_int_equal(flock(other, LOCK_SH | LOCK_NB), 0);
@@ -134,9 +130,8 @@ static void claims_on_one_machine_exclude_each_other(void **state)
 	assert_int_equal(unlink(path), 0);
 }
 
-static void a_copy_is_demoting_until_its_keeper_says_otherwise(void **state)
+static void a_copy_is_demoting_until_its_keeper_says_otherwise(void **)
 {
-	(void)state;
 	order_put(COPY_RUNNING);
 	report_put(COPY_PROMOTED);
 	assert_int_equal(state_told(), COPY_DEMOTING);
@@ -146,20 +141,18 @@ static void a_copy_is_demoting_until_its_keeper_says_otherwise(void **state)
 	assert_int_equal(state_told(), COPY_RUNNING);
 }
 
-static void a_copy_is_halting_while_its_keeper_lives(void **state)
+static void a_copy_is_halting_while_its_keeper_lives(void **)
 {
 	struct local local = { .has_keeper = 1, .report = { .state = COPY_HALTED, .is_alive = 1 } };
 
-	(void)state;
 	assert_int_equal(machine_state_of(&local), COPY_HALTING);
 	local.report.is_alive = 0;
 	assert_int_equal(machine_state_of(&local), COPY_HALTED);
 }
 
 /* The action is to forget a halted copy. */
-static void only_a_write_committed_in_this_view_is_acted_on(void **state)
+static void only_a_write_committed_in_this_view_is_acted_on(void **)
 {
-	(void)state;
 	order_put(COPY_HALTED);
 	report_put(COPY_HALTED);
 	turn_settle();
@@ -181,11 +174,10 @@ static void only_a_write_committed_in_this_view_is_acted_on(void **state)
 	assert_false(db->has_keeper);
 }
 
-static void a_write_that_another_has_overtaken_is_not_acted_on(void **state)
+static void a_write_that_another_has_overtaken_is_not_acted_on(void **)
 {
 	struct copy *copy = &packaged.world.states[0].copies[1];
 
-	(void)state;
 	db->has_keeper = packaged.has_changed = 1;
 	turn_settle();
 	put_answer(NULL);
@@ -215,14 +207,13 @@ static void halted_copy_put(void)
 }
 
 /* S11: break-glass may start a copy while the write about the former one is under way. */
-static void only_the_report_that_the_log_has_taken_is_forgotten(void **state)
+static void only_the_report_that_the_log_has_taken_is_forgotten(void **)
 {
 	static const struct keeper_report newer[] = {
 		{ .state = COPY_RUNNING }, { .state = COPY_HALTED, .has_leftovers = 1 }
 	};
 	struct keeper_report found;
 
-	(void)state;
 	for (unsigned i = 0; i < 4; i++) {
 		halted_copy_put();
 		keeper_record_put("db", "report", fields_pack(keeper_report_fields, &newer[i % 2]));
@@ -248,11 +239,10 @@ static void settle_with(int is_current, int is_quorate)
 }
 
 /* S5: an old log may lack the lost copy, and so seem to prove all. */
-static void proofs_come_only_from_a_log_with_quorum_that_has_the_copy(void **state)
+static void proofs_come_only_from_a_log_with_quorum_that_has_the_copy(void **)
 {
 	struct copy *copy = &packaged.world.states[0].copies[1];
 
-	(void)state;
 	copy_runs();
 	settle_with(1, 1);
 	copy->state = COPY_STARTING;
@@ -265,11 +255,10 @@ static void proofs_come_only_from_a_log_with_quorum_that_has_the_copy(void **sta
 }
 
 /* S11 */
-static void a_package_that_cannot_be_read_has_not_been_removed(void **state)
+static void a_package_that_cannot_be_read_has_not_been_removed(void **)
 {
 	char *text = packaged.texts[0];
 
-	(void)state;
 	halted_copy_put();
 	db->order.is_by_hand = 0;
 	packaged.world.packages[0] = NULL;
@@ -283,11 +272,10 @@ static void a_package_that_cannot_be_read_has_not_been_removed(void **state)
 }
 
 /* S11: its keeper may be dead, and its processes alive. */
-static void no_start_takes_the_files_of_a_copy_that_has_not_halted(void **state)
+static void no_start_takes_the_files_of_a_copy_that_has_not_halted(void **)
 {
 	struct err err;
 
-	(void)state;
 	halted_copy_put();
 	report_put(COPY_RUNNING);
 	assert_int_equal(keeper_start("db", "package_name db\n", &db->order, &err), RC_STATE);
@@ -296,13 +284,12 @@ static void no_start_takes_the_files_of_a_copy_that_has_not_halted(void **state)
 }
 
 /* It has the lock before it writes its first report. */
-static void the_files_of_a_start_that_has_begun_are_not_forgotten(void **state)
+static void the_files_of_a_start_that_has_begun_are_not_forgotten(void **)
 {
 	const struct keeper_report halted = { 0 };
 	char path[PATH_MAX];
 	int alive;
 
-	(void)state;
 	halted_copy_put();
 	alive = open(keeper_path(path, "db", "alive"), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	assert_int_equal(fcntl(alive, F_OFD_SETLK, &(struct flock){ .l_type = F_WRLCK }), 0);
@@ -321,9 +308,8 @@ static int work_out(struct change *change)
 	return 0;
 }
 
-static int committed(struct change *change)
+static int committed(struct change *)
 {
-	(void)change;
 	asked.commits++;
 	return 0;
 }
@@ -355,9 +341,8 @@ static void request_is_cut_off(const struct change_op *op, int parts, unsigned l
 	json_decref(request);
 }
 
-static void a_request_takes_effect_once(void **state)
+static void a_request_takes_effect_once(void **)
 {
-	(void)state;
 	request_is_cut_off(&plain_op, 1, 0);
 	assert_true(asked.workings == 2 && !asked.was_repeated && asked.rc == 0);
 	request_is_cut_off(&plain_op, 1, 1);
@@ -366,12 +351,11 @@ static void a_request_takes_effect_once(void **state)
 	assert_true(asked.workings == 1 && asked.rc == 0);
 }
 
-static void the_rest_of_a_write_may_be_committed_in_the_next_view(void **state)
+static void the_rest_of_a_write_may_be_committed_in_the_next_view(void **)
 {
 	json_t *request = json_object();
 	struct rpc_call call = { .request = request };
 
-	(void)state;
 	memset(&asked, 0, sizeof asked);
 	asked.rc = RC_BUSY;
 	packaged.since = 1;
@@ -390,16 +374,14 @@ static void the_rest_of_a_write_may_be_committed_in_the_next_view(void **state)
 	json_decref(request);
 }
 
-static void the_receipt_of_one_part_ends_no_request(void **state)
+static void the_receipt_of_one_part_ends_no_request(void **)
 {
-	(void)state;
 	request_is_cut_off(&plain_op, 2, 2);
 	assert_true(asked.workings == 3 && asked.was_repeated && asked.rc == 0);
 }
 
-static void a_receipt_does_not_stand_for_a_commit(void **state)
+static void a_receipt_does_not_stand_for_a_commit(void **)
 {
-	(void)state;
 	request_is_cut_off(&acting_op, 1, 2);
 	assert_true(asked.commits == 1 && asked.rc == 0);
 }
@@ -431,9 +413,8 @@ static int routine_is_checked(int failed_writes)
 }
 
 /* S1: a write that has failed may still land, behind the value that is acknowledged. */
-static void a_repeat_is_written_after_a_write_that_has_failed(void **state)
+static void a_repeat_is_written_after_a_write_that_has_failed(void **)
 {
-	(void)state;
 	routine_is_checked(0);
 	assert_true(routine_is_checked(0));
 	assert_false(routine_is_checked(1));
@@ -473,9 +454,8 @@ static unsigned ways_up(void)
 	return ways | (db->order.is_by_hand ? 0 : GIVE_BACK);
 }
 
-static void nothing_goes_up_on_a_lease_that_has_run_out(void **state)
+static void nothing_goes_up_on_a_lease_that_has_run_out(void **)
 {
-	(void)state;
 	lease_renew(3600000);
 	assert_int_equal(ways_up(), START | PROMOTE | ATTACH | GIVE_BACK);
 	lease_renew(-1);
@@ -483,14 +463,13 @@ static void nothing_goes_up_on_a_lease_that_has_run_out(void **state)
 }
 
 /* S5: the keeper may have its lock before a second order comes. */
-static void the_first_order_tells_that_the_package_is_a_base(void **state)
+static void the_first_order_tells_that_the_package_is_a_base(void **)
 {
 	static const char text[] = "package_name web\nnode_name a\ndependency_name d\n"
 				   "dependency_condition db = up\n";
 	static struct package web;
 	struct err err;
 
-	(void)state;
 	assert_int_equal(package_read(&web, "web", text, strlen(text), &err), 0);
 	packaged.world.packages[1] = &web;
 	lease_renew(3600000);
@@ -555,11 +534,10 @@ static void the_lease_stays_for_a_copy_whose_order_was_never_read(void **state)
 	attach.answered(NULL, NULL, &(struct err){ .rc = RC_UNREACHABLE });
 }
 
-static void nothing_goes_up_on_an_evicted_node(void **state)
+static void nothing_goes_up_on_an_evicted_node(void **)
 {
 	json_t *progress = json_pack("{s:s}", "why", "evicted");
 
-	(void)state;
 	lease_renew(3600000);
 	machine_lease_heard(progress);
 	json_decref(progress);
@@ -567,11 +545,10 @@ static void nothing_goes_up_on_an_evicted_node(void **state)
 	attach.answered(NULL, NULL, &(struct err){ .rc = RC_UNREACHABLE });
 }
 
-static void a_copy_stops_when_clusterd_refuses_the_lease(void **state)
+static void a_copy_stops_when_clusterd_refuses_the_lease(void **)
 {
 	json_t *answer = json_object();
 
-	(void)state;
 	for (int is_refused = 0; is_refused <= 1; is_refused++) {
 		lease_renew(3600000);
 		copy_runs();
@@ -583,13 +560,12 @@ static void a_copy_stops_when_clusterd_refuses_the_lease(void **state)
 	json_decref(answer);
 }
 
-static void the_order_at_the_end_of_the_lease_is_repeated_until_it_is_written(void **state)
+static void the_order_at_the_end_of_the_lease_is_repeated_until_it_is_written(void **)
 {
 	json_t *evicted = json_pack("{s:s}", "why", "evicted");
 	struct keeper_order order;
 	char path[PATH_MAX];
 
-	(void)state;
 	lease_renew(3600000);
 	copy_runs();
 	unlink(keeper_path(path, "db", "order"));
@@ -606,14 +582,13 @@ static void the_order_at_the_end_of_the_lease_is_repeated_until_it_is_written(vo
 	assert_int_equal(order.wanted, COPY_HALTED);
 }
 
-static void a_newer_lease_in_the_memory_of_clusterd_ends_too(void **state)
+static void a_newer_lease_in_the_memory_of_clusterd_ends_too(void **)
 {
 	json_t *progress = json_pack("{s:s, s:i, s:i}", "progress", "lease", "until_ns", 1,
 				     "stop_by_ns", 2);
 	char path[PATH_MAX];
 	int fd;
 
-	(void)state;
 	setenv("HOLDFAST_CLUSTERD_SOCKET", keeper_path(path, "db", "clusterd"), 1);
 	fd = creat(keeper_path(path, "db", "clusterd.memory"), 0600);
 	for (int is_over = 0; is_over <= 1; is_over++) {
@@ -647,28 +622,25 @@ static void lease_ends(mono_t until, mono_t stop_by)
 	ahead_ms = 0;
 }
 
-static void a_late_stop_has_only_the_time_that_the_lease_leaves(void **state)
+static void a_late_stop_has_only_the_time_that_the_lease_leaves(void **)
 {
 	const mono_t stop_by = mono_add_ms(clock_now(), conf.stop_ms / 2);
 
-	(void)state;
 	lease_ends((mono_t){ 0 }, stop_by);
 	assert_true(mono_before(db->order.stop_by, stop_by));
 }
 
-static void a_longer_stop_timeout_does_not_shorten_the_stop_under_an_old_lease(void **state)
+static void a_longer_stop_timeout_does_not_shorten_the_stop_under_an_old_lease(void **)
 {
 	const mono_t until = clock_now();
 
-	(void)state;
 	lease_ends(until, mono_add_ms(until, conf.stop_ms / 8));
 	assert_in_range(mono_diff_ms(until, db->order.stop_by), conf.stop_ms / 16,
 			conf.stop_ms / 9);
 }
 
-static void nothing_starts_with_an_old_cluster_file(void **state)
+static void nothing_starts_with_an_old_cluster_file(void **)
 {
-	(void)state;
 	lease_renew(3600000);
 	packaged.has_old_config = 1;
 	assert_int_equal(ways_up() & (START | GIVE_BACK), 0);
@@ -687,9 +659,8 @@ static int claims_a_start(void)
 	return written.copies[1].state == COPY_STARTING;
 }
 
-static void nothing_starts_until_each_member_has_told(void **state)
+static void nothing_starts_until_each_member_has_told(void **)
 {
-	(void)state;
 	lease_renew(3600000);
 	conf.node_set = 1;
 	packaged.rest_until = db->failed_at = (mono_t){ 0 };
@@ -724,9 +695,8 @@ static unsigned starts_after(char *text)
 }
 
 /* S5: the planner has not seen the rivals, the dependencies or the `copies` of a later file. */
-static void nothing_starts_by_a_turn_from_before_its_file(void **state)
+static void nothing_starts_by_a_turn_from_before_its_file(void **)
 {
-	(void)state;
 	lease_renew(3600000);
 	conf.node_set = 1;
 	packaged.rest_until = db->failed_at = (mono_t){ 0 };
@@ -734,21 +704,19 @@ static void nothing_starts_by_a_turn_from_before_its_file(void **state)
 	assert_int_equal(starts_after(packaged.texts[0]), 1);
 }
 
-static void nothing_starts_by_a_turn_from_before_a_claim(void **state)
+static void nothing_starts_by_a_turn_from_before_a_claim(void **)
 {
-	(void)state;
 	lease_renew(3600000);
 	has_new_claim = 1;
 	assert_int_equal(ways_up() & (START | PROMOTE), 0);
 	has_new_claim = 0;
 }
 
-static void a_withdrawn_detach_counts_until_the_keeper_has_read_that(void **state)
+static void a_withdrawn_detach_counts_until_the_keeper_has_read_that(void **)
 {
 	char path[PATH_MAX];
 	struct turn_fact fact;
 
-	(void)state;
 	mkdir(keeper_path(path, "db", ""), 0700);
 	lease_renew(3600000);
 	db->order.wanted = db->report.state = COPY_RUNNING;
@@ -761,13 +729,12 @@ static void a_withdrawn_detach_counts_until_the_keeper_has_read_that(void **stat
 	assert_false(fact.is_unleased);
 }
 
-static void no_copy_is_adopted_beside_cmmodnet(void **state)
+static void no_copy_is_adopted_beside_cmmodnet(void **)
 {
 	char path[PATH_MAX];
 	struct err err;
 	int lock;
 
-	(void)state;
 	mkdir(keeper_path(path, "db", ""), 0700);
 	lease_renew(3600000);
 	order_put(COPY_RUNNING);
@@ -782,11 +749,10 @@ static void no_copy_is_adopted_beside_cmmodnet(void **state)
 	assert_int_equal(machine_adopt(db, &err), 0);
 }
 
-static void no_order_overwrites_a_stop_by_hand(void **state)
+static void no_order_overwrites_a_stop_by_hand(void **)
 {
 	struct err err;
 
-	(void)state;
 	lease_renew(3600000);
 	order_put(COPY_HALTED);
 	report_put(COPY_DETACHED);
@@ -800,11 +766,10 @@ static void no_order_overwrites_a_stop_by_hand(void **state)
 }
 
 /* Else the command would see nothing detached, and then take the detach for a failed attach. */
-static void an_attach_is_answered_when_the_log_shows_the_detach(void **state)
+static void an_attach_is_answered_when_the_log_shows_the_detach(void **)
 {
 	struct rpc_call call = { 0 };
 
-	(void)state;
 	copy_runs();
 	packaged.epoch++;
 	packaged.has_changed = packaged.is_idle = asked.rc = 1;
@@ -820,9 +785,8 @@ static void an_attach_is_answered_when_the_log_shows_the_detach(void **state)
 }
 
 /* S5: the claim of a start may be in the part that has found no room. */
-static void a_write_that_is_only_a_part_is_not_acted_on(void **state)
+static void a_write_that_is_only_a_part_is_not_acted_on(void **)
 {
-	(void)state;
 	lease_renew(3600000);
 	db->failed_at = (mono_t){ 0 };
 	is_page_full = 1;
@@ -831,11 +795,10 @@ static void a_write_that_is_only_a_part_is_not_acted_on(void **state)
 }
 
 /* A write may wait long for a member. */
-static void no_reset_follows_a_stop_that_has_ended_during_the_write(void **state)
+static void no_reset_follows_a_stop_that_has_ended_during_the_write(void **)
 {
 	struct copy *copy = &packaged.world.states[0].copies[1];
 
-	(void)state;
 	copy_runs();
 	db->order.wanted = COPY_HALTED;
 	db->report.state = copy->state = COPY_BLOCKED;
@@ -850,7 +813,7 @@ static void no_reset_follows_a_stop_that_has_ended_during_the_write(void **state
 }
 
 /* No turn can follow, so packaged itself keeps the order. */
-static void a_halt_without_the_log_stops_dependants_first(void **state)
+static void a_halt_without_the_log_stops_dependants_first(void **)
 {
 	static const char text[] = "package_name web\nnode_name a\ndependency_name d\n"
 				   "dependency_condition db = up\n";
@@ -859,7 +822,6 @@ static void a_halt_without_the_log_stops_dependants_first(void **state)
 	char path[PATH_MAX];
 	struct err err;
 
-	(void)state;
 	assert_int_equal(package_read(&web, "web", text, strlen(text), &err), 0);
 	lease_renew(3600000);
 	copy_runs();
@@ -888,11 +850,10 @@ static void a_halt_without_the_log_stops_dependants_first(void **state)
 }
 
 /* One turn may have both. The last test, for there is no way back. */
-static void nothing_goes_up_once_the_node_has_given_up(void **state)
+static void nothing_goes_up_once_the_node_has_given_up(void **)
 {
 	char path[PATH_MAX];
 
-	(void)state;
 	mkdir(keeper_path(path, "db", ""), 0700);
 	lease_renew(3600000);
 	db->order.wanted = COPY_RUNNING;
@@ -928,12 +889,11 @@ static const char *disk_loss_after(uint32_t ms, enum copy_state state)
 	return db->order.is_diskless ? "diskless" : fact.lacks ? "lacks" : "";
 }
 
-static void a_lost_disk_counts_while_another_node_has_it(void **state)
+static void a_lost_disk_counts_while_another_node_has_it(void **)
 {
 	struct copy *other = &packaged.world.states[0].copies[2];
 	const uint32_t ms = package.disk_ms = 1000;
 
-	(void)state;
 	conf.nodes[2].name = "b";
 	conf.node_set = 3;
 	packaged.world.nodes[2].state = NODE_UP;
@@ -954,9 +914,8 @@ static void a_lost_disk_counts_while_another_node_has_it(void **state)
 	assert_string_equal(disk_loss_after(0, COPY_HALTING), "");
 }
 
-static void a_report_of_leftovers_stays_until_they_are_noted(void **state)
+static void a_report_of_leftovers_stays_until_they_are_noted(void **)
 {
-	(void)state;
 	halted_copy_put();
 	keeper_record_put("db", "report", json_pack("{s:i}", "has_leftovers", 1));
 	machine_read("db");
@@ -970,9 +929,8 @@ static void a_report_of_leftovers_stays_until_they_are_noted(void **state)
 }
 
 /* S11: the log shows leftovers on this node before and after. */
-static void a_failed_stop_by_hand_needs_a_new_word(void **state)
+static void a_failed_stop_by_hand_needs_a_new_word(void **)
 {
-	(void)state;
 	halted_copy_put();
 	keeper_record_put("db", "report", json_pack("{s:i}", "has_leftovers", 1));
 	machine_read("db");
@@ -988,11 +946,10 @@ static void a_failed_stop_by_hand_needs_a_new_word(void **state)
 }
 
 /* S1 */
-static void a_file_that_cannot_be_read_may_be_another(void **state)
+static void a_file_that_cannot_be_read_may_be_another(void **)
 {
 	char path[PATH_MAX];
 
-	(void)state;
 	copy_runs();
 	assert_false(machine_is_outdated(&package));
 	assert_int_equal(mkdir(keeper_path(path, "db", "text"), 0700), 0);
@@ -1001,7 +958,7 @@ static void a_file_that_cannot_be_read_may_be_another(void **state)
 }
 
 /* S5: its keeper has taken the disks away by a file in which the agent was harmless. */
-static void a_revoked_copy_of_another_file_may_have_left_something(void **state)
+static void a_revoked_copy_of_another_file_may_have_left_something(void **)
 {
 	static const char text[] =
 		"package_name db\nnode_name a\nagent_name x\nagent_type ocf:p:x\n";
@@ -1009,7 +966,6 @@ static void a_revoked_copy_of_another_file_may_have_left_something(void **state)
 	struct turn_fact fact;
 	struct err err;
 
-	(void)state;
 	assert_int_equal(package_read(&newer, "db", text, strlen(text), &err), 0);
 	packaged.world.packages[0] = &newer;
 	assert_int_equal(keeper_file_put("db", "text", packaged.texts[0]), 0);
@@ -1022,23 +978,21 @@ static void a_revoked_copy_of_another_file_may_have_left_something(void **state)
 	packaged.world.packages[0] = &package;
 }
 
-static void a_revoked_copy_counts_before_the_log_knows_of_it(void **state)
+static void a_revoked_copy_counts_before_the_log_knows_of_it(void **)
 {
 	const struct keeper_report report = { .is_left = 1 };
 
-	(void)state;
 	assert_int_equal(keeper_leftovers("db", 2), 0);
 	keeper_record_put("db", "report", fields_pack(keeper_report_fields, &report));
 	assert_int_equal(keeper_leftovers("db", 2), 2);
 }
 
 /* S1 */
-static void a_mark_that_cannot_be_read_may_name_any_node(void **state)
+static void a_mark_that_cannot_be_read_may_name_any_node(void **)
 {
 	char path[PATH_MAX];
 	unsigned nodes;
 
-	(void)state;
 	setenv("HOLDFAST_STATE_DIR", folder, 1);
 	assert_int_equal(mkdir(cluster_file_path(path, "packages"), 0700), 0);
 	assert_int_equal(mkdir(cluster_file_package_path(path, "web", "left"), 0700), 0);
@@ -1049,7 +1003,7 @@ static void a_mark_that_cannot_be_read_may_name_any_node(void **state)
 }
 
 /* Members have no names here, so that the compiler asks for each new one. */
-static void no_member_of_an_order_or_a_report_is_lost(void **state)
+static void no_member_of_an_order_or_a_report_is_lost(void **)
 {
 	static const struct keeper_order order = { 1, 1, 1, { 1 }, 1, 1, 1, 1, 1,
 						   1, 1, 1, 1,	   1, 1, 1, 1, "a" };
@@ -1059,7 +1013,6 @@ static void no_member_of_an_order_or_a_report_is_lost(void **state)
 	static struct keeper_report report_read;
 	struct err err;
 
-	(void)state;
 	assert_int_equal(keeper_tell("db", &order, &err), 0);
 	assert_int_equal(keeper_order_read("db", &order_read), 0);
 	assert_memory_equal(&order, &order_read, sizeof order);
@@ -1068,13 +1021,12 @@ static void no_member_of_an_order_or_a_report_is_lost(void **state)
 	assert_memory_equal(&report, &report_read, sizeof report);
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
 	static char text[] = "package_name db\nnode_name a\nnode_name b\n";
 	char path[PATH_MAX];
 	struct err err;
 
-	(void)state;
 	if (!mkdtemp(folder) || setenv("HOLDFAST_PACKAGES_DIR", folder, 1) ||
 	    mkdir(keeper_path(path, "db", ""), 0700) || uv_loop_init(&packaged.loop) ||
 	    package_read(&package, "db", text, strlen(text), &err))
@@ -1091,11 +1043,10 @@ static int begin(void **state)
 	return machine_begin(&err);
 }
 
-static int end(void **state)
+static int end(void **)
 {
 	char path[PATH_MAX];
 
-	(void)state;
 	unlink(keeper_path(path, "db", "report"));
 	keeper_forget("db", &(struct keeper_report){ 0 });
 	return rmdir(folder);

@@ -429,9 +429,8 @@ static void move(unsigned p, unsigned n)
 			sim_violated(sim, "p%u has never started on n%u", q, n);
 }
 
-static void play(uint64_t seed)
+static void play(uint64_t)
 {
-	(void)seed;
 	package_world_begin(w);
 	w->log.version = 1;
 	is_stormy = 1;
@@ -452,9 +451,8 @@ static void play(uint64_t seed)
 	sim_end(sim);
 }
 
-static void no_seed_breaks_a_rule(void **state)
+static void no_seed_breaks_a_rule(void **)
 {
-	(void)state;
 	sim_play(sim, RUNS, play);
 	if (sim_runs(RUNS) < RUNS)
 		return;

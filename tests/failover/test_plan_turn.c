@@ -26,9 +26,8 @@ static struct package_state *const flags = &world.states[0];
 static struct copy *const copy = &world.states[0].copies[A];
 static struct turn_fact *const fact = &turn.facts[0];
 
-static int begin(void **state)
+static int begin(void **)
 {
-	(void)state;
 	package = (struct package){ .name = "db",
 				    .copies = 1,
 				    .threshold = 1,
@@ -52,9 +51,8 @@ static enum turn_action report(enum copy_state state)
 	return turn.actions[0];
 }
 
-static void a_rough_stop_is_told_and_bars_nothing(void **state)
+static void a_rough_stop_is_told_and_bars_nothing(void **)
 {
-	(void)state;
 	package.resources[0].kind = RESOURCE_FILE_SYSTEM;
 	fact->halt_failure = FAILURE_HALT;
 	report(COPY_HALTED);
@@ -62,11 +60,10 @@ static void a_rough_stop_is_told_and_bars_nothing(void **state)
 	assert_true(flags->is_enabled && !copy->failures && !copy->has_leftovers);
 }
 
-static void a_base_does_not_cycle_under_a_blocked_dependant(void **state)
+static void a_base_does_not_cycle_under_a_blocked_dependant(void **)
 {
 	static struct package app;
 
-	(void)state;
 	app = package;
 	app.name = "app";
 	app.blocks = 1;
@@ -110,9 +107,8 @@ static void the_failure_matrix_holds(void **state)
 		}
 }
 
-static void what_an_agent_may_have_left_keeps_the_package_down(void **state)
+static void what_an_agent_may_have_left_keeps_the_package_down(void **)
 {
-	(void)state;
 	package.resources[0].kind = RESOURCE_AGENT;
 	copy->state = COPY_HALTING;
 	fact->halt_failure = FAILURE_HALT;
@@ -122,9 +118,8 @@ static void what_an_agent_may_have_left_keeps_the_package_down(void **state)
 	assert_int_equal(plan.targets[0], 0);
 }
 
-static void nothing_stops_for_a_start_that_must_wait(void **state)
+static void nothing_stops_for_a_start_that_must_wait(void **)
 {
-	(void)state;
 	package.fails_back = 1;
 	package.nodes[1] = package.nodes[0];
 	package.nodes[0].name = "b";
@@ -136,9 +131,8 @@ static void nothing_stops_for_a_start_that_must_wait(void **state)
 	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
 }
 
-static void a_stop_with_its_own_cause_waits_for_no_start(void **state)
+static void a_stop_with_its_own_cause_waits_for_no_start(void **)
 {
-	(void)state;
 	turn.waiting = B;
 	world.nodes[A].state = NODE_LEAVING;
 	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
@@ -154,11 +148,10 @@ static void stop_fails(void)
 	*fact = (struct turn_fact){ 0 };
 }
 
-static void leftovers_count_as_a_copy_whatever_becomes_of_the_node(void **state)
+static void leftovers_count_as_a_copy_whatever_becomes_of_the_node(void **)
 {
 	static const enum plan_node_state fates[] = { NODE_UP, NODE_DOWN, NODE_LOST, NODE_UP };
 
-	(void)state;
 	package.type = PACKAGE_MULTI_NODE;
 	stop_fails();
 	fact->is_forgiven = 1;
@@ -173,7 +166,7 @@ static void leftovers_count_as_a_copy_whatever_becomes_of_the_node(void **state)
 	assert_int_equal(plan.targets[0], B);
 }
 
-static void leftovers_hold_a_rival_back(void **state)
+static void leftovers_hold_a_rival_back(void **)
 {
 	static const struct package rival = { .name = "y",
 					      .copies = 1,
@@ -185,7 +178,6 @@ static void leftovers_hold_a_rival_back(void **state)
 					      .dependencies_count = 1 };
 	char text[PLAN_TEXT_BYTES];
 
-	(void)state;
 	world.packages[1] = &rival;
 	world.states[1].is_enabled = 1;
 	stop_fails();
@@ -203,9 +195,8 @@ static void leftovers_hold_a_rival_back(void **state)
 	assert_int_equal(plan.targets[1], B);
 }
 
-static void no_promotion_until_all_members_have_told(void **state)
+static void no_promotion_until_all_members_have_told(void **)
 {
-	(void)state;
 	package.type = PACKAGE_PROMOTABLE;
 	fact->can_promote = 1;
 	turn.may_start = 0;
@@ -214,9 +205,8 @@ static void no_promotion_until_all_members_have_told(void **state)
 	assert_int_equal(report(COPY_RUNNING), TURN_PROMOTE);
 }
 
-static void leftovers_hold_a_promotion_back(void **state)
+static void leftovers_hold_a_promotion_back(void **)
 {
-	(void)state;
 	package.type = PACKAGE_PROMOTABLE;
 	package.copies = 2;
 	flags->copies[B] = (struct copy){ .state = COPY_RUNNING, .can_promote = 1 };
@@ -227,13 +217,12 @@ static void leftovers_hold_a_promotion_back(void **state)
 	assert_true(plan.steps[0].action == PLAN_PROMOTE && plan.steps[0].is_ready);
 }
 
-static void a_role_that_is_unsure_holds_a_promotion_back(void **state)
+static void a_role_that_is_unsure_holds_a_promotion_back(void **)
 {
 	uint8_t bytes[256];
 	struct bytes_out out = bytes_out(bytes, sizeof bytes);
 	struct bytes_in in = bytes_in(bytes, sizeof bytes);
 
-	(void)state;
 	package.type = PACKAGE_PROMOTABLE;
 	package.copies = 2;
 	flags->copies[B] = (struct copy){ .state = COPY_RUNNING, .can_promote = 1 };
@@ -248,13 +237,12 @@ static void a_role_that_is_unsure_holds_a_promotion_back(void **state)
 }
 
 /* Its packaged was away during all of the maintenance. */
-static void so_does_a_keeper_that_has_not_heard_of_maintenance(void **state)
+static void so_does_a_keeper_that_has_not_heard_of_maintenance(void **)
 {
 	uint8_t bytes[256];
 	struct bytes_out out = bytes_out(bytes, sizeof bytes);
 	struct bytes_in in = bytes_in(bytes, sizeof bytes);
 
-	(void)state;
 	package.type = PACKAGE_PROMOTABLE;
 	package.copies = 2;
 	flags->copies[B] = (struct copy){ .state = COPY_RUNNING, .can_promote = 1 };
@@ -322,12 +310,11 @@ static void in_maintenance_a_failed_start_counts_only_with_leftovers(void **stat
 	}
 }
 
-static void a_failure_counts_at_once_and_once(void **state)
+static void a_failure_counts_at_once_and_once(void **)
 {
 	static const enum copy_state reports[] = { COPY_FAILING, COPY_FAILING, COPY_HALTING,
 						   COPY_HALTED, COPY_HALTED };
 
-	(void)state;
 	fact->failure = FAILURE_SERVICE;
 	for (size_t i = 0; i < sizeof reports / sizeof *reports; i++) {
 		report(reports[i]);
@@ -339,9 +326,8 @@ static void a_failure_counts_at_once_and_once(void **state)
 	assert_int_equal(copy->failures, 0);
 }
 
-static void a_blocked_stop_costs_the_node_unless_told_otherwise(void **state)
+static void a_blocked_stop_costs_the_node_unless_told_otherwise(void **)
 {
-	(void)state;
 	assert_int_equal(report(COPY_BLOCKED), TURN_GIVE_UP);
 	world.states[0].is_maintained = 1;
 	assert_int_equal(report(COPY_BLOCKED), TURN_NOTHING);
@@ -381,9 +367,8 @@ static void a_package_does_not_reset_its_nodes_for_ever(void **state)
 	assert_false(reset_and_return(FAILURE_SERVICE));
 }
 
-static void nor_does_one_that_loses_its_disks_in_each_stop(void **state)
+static void nor_does_one_that_loses_its_disks_in_each_stop(void **)
 {
-	(void)state;
 	for (int round = 0; round < 2; round++) {
 		assert_false(copy_is_barred_by_reset(copy));
 		copy->state = COPY_HALTING;
@@ -396,9 +381,8 @@ static void nor_does_one_that_loses_its_disks_in_each_stop(void **state)
 	assert_true(copy_is_barred_by_reset(copy));
 }
 
-static void nor_does_one_that_fails_fast(void **state)
+static void nor_does_one_that_fails_fast(void **)
 {
-	(void)state;
 	copy->has_reset = 1;
 	fact->failure = FAILURE_SERVICE;
 	fact->fails_fast = 1;
@@ -406,9 +390,8 @@ static void nor_does_one_that_fails_fast(void **state)
 	assert_int_equal(copy->failures, COPY_BARRED);
 }
 
-static void a_lost_network_resets_only_if_another_node_has_it(void **state)
+static void a_lost_network_resets_only_if_another_node_has_it(void **)
 {
-	(void)state;
 	package.node_fails_fast = 1;
 	fact->lacks = flags->copies[B].lacks = FAILURE_NETWORK;
 	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
@@ -427,9 +410,8 @@ static void a_lost_network_resets_only_if_another_node_has_it(void **state)
 	assert_true(copy_is_barred_by_reset(copy));
 }
 
-static void nor_if_that_has_a_copy_already(void **state)
+static void nor_if_that_has_a_copy_already(void **)
 {
-	(void)state;
 	package.type = PACKAGE_MULTI_NODE;
 	package.copies = CLUSTER_NODES_MAX;
 	package.node_fails_fast = 1;
@@ -440,9 +422,8 @@ static void nor_if_that_has_a_copy_already(void **state)
 	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
 }
 
-static void a_request_outlasts_a_lost_start(void **state)
+static void a_request_outlasts_a_lost_start(void **)
 {
-	(void)state;
 	*flags = (struct package_state){ .copies[A].is_asked = 1 };
 	fact->has_keeper = turn.may_start = 0;
 	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
@@ -454,9 +435,8 @@ static void a_request_outlasts_a_lost_start(void **state)
 	assert_false(copy->is_asked);
 }
 
-static void a_wish_for_a_node_that_takes_no_turn_does_not_wait_for_it(void **state)
+static void a_wish_for_a_node_that_takes_no_turn_does_not_wait_for_it(void **)
 {
-	(void)state;
 	flags->copies[B].is_asked = 1;
 	world.nodes[B].state = NODE_ABSENT;
 	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
@@ -464,18 +444,16 @@ static void a_wish_for_a_node_that_takes_no_turn_does_not_wait_for_it(void **sta
 	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
 }
 
-static void a_rebooted_machine_does_not_vouch(void **state)
+static void a_rebooted_machine_does_not_vouch(void **)
 {
-	(void)state;
 	world.nodes[A].state = NODE_LOST;
 	fact->has_keeper = 0;
 	report(COPY_HALTED);
 	assert_int_equal(copy->state, COPY_LOST);
 }
 
-static void a_detached_copy_is_attached_unless_declared_ended(void **state)
+static void a_detached_copy_is_attached_unless_declared_ended(void **)
 {
-	(void)state;
 	turn.is_detaching = 1;
 	assert_int_equal(report(COPY_RUNNING), TURN_DETACH);
 	turn.is_detaching = 0;
@@ -487,9 +465,8 @@ static void a_detached_copy_is_attached_unless_declared_ended(void **state)
 	assert_int_equal(report(COPY_DETACHED), TURN_STOP);
 }
 
-static void a_promoted_copy_is_detached_and_no_other_is_promoted(void **state)
+static void a_promoted_copy_is_detached_and_no_other_is_promoted(void **)
 {
-	(void)state;
 	package.type = PACKAGE_PROMOTABLE;
 	package.copies = 2;
 	copy->state = COPY_PROMOTED;
@@ -508,9 +485,8 @@ static void a_promoted_copy_is_detached_and_no_other_is_promoted(void **state)
 	assert_int_equal(report(COPY_RUNNING), TURN_PROMOTE);
 }
 
-static void a_copy_stays_detached_until_all_of_it_is_attached(void **state)
+static void a_copy_stays_detached_until_all_of_it_is_attached(void **)
 {
-	(void)state;
 	copy->state = COPY_DETACHED;
 	fact->is_unleased = 1;
 	assert_int_equal(report(COPY_STARTING), TURN_NOTHING);
@@ -527,9 +503,8 @@ static void a_copy_stays_detached_until_all_of_it_is_attached(void **state)
 	assert_int_equal(plan.targets[0], B);
 }
 
-static void no_failure_hides_that_a_copy_is_detached(void **state)
+static void no_failure_hides_that_a_copy_is_detached(void **)
 {
-	(void)state;
 	copy->state = COPY_DETACHED;
 	fact->is_unleased = fact->fails_fast = 1;
 	fact->failure = FAILURE_SERVICE;
@@ -615,9 +590,8 @@ static void a_chain_stops_from_the_top_during_an_attach(void **state)
 	}
 }
 
-static void an_attaching_copy_that_was_declared_ended_stops(void **state)
+static void an_attaching_copy_that_was_declared_ended_stops(void **)
 {
-	(void)state;
 	copy->state = COPY_HALTED;
 	fact->is_unleased = 1;
 	assert_int_equal(report(COPY_STARTING), TURN_STOP);
@@ -637,19 +611,17 @@ static void a_failure_without_its_base_neither_counts_nor_resets(void **state)
 	assert_int_equal(report(COPY_BLOCKED), TURN_GIVE_UP);
 }
 
-static void a_lack_without_its_base_resets_no_node(void **state)
+static void a_lack_without_its_base_resets_no_node(void **)
 {
-	(void)state;
 	package.node_fails_fast = fact->is_baseless = 1;
 	fact->lacks = FAILURE_VALUE;
 	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
 }
 
-static void nothing_starts_on_a_copy_that_is_unseen_or_by_hand(void **state)
+static void nothing_starts_on_a_copy_that_is_unseen_or_by_hand(void **)
 {
 	static struct package dependant;
 
-	(void)state;
 	dependant = package;
 	dependant.name = "app";
 	dependant.dependencies[dependant.dependencies_count++] = (struct package_dependency){
@@ -669,11 +641,10 @@ static void nothing_starts_on_a_copy_that_is_unseen_or_by_hand(void **state)
 	assert_int_equal(turn.actions[1], TURN_START);
 }
 
-static void copy_stays_detached_beside_an_unseen_one(void **state)
+static void copy_stays_detached_beside_an_unseen_one(void **)
 {
 	struct copy *other = &world.states[0].copies[turn.self % 2 + 1];
 
-	(void)state;
 	copy->state = other->state = COPY_DETACHED;
 	other->is_unseen = 1;
 	assert_int_equal(report(COPY_DETACHED), TURN_NOTHING);
@@ -681,9 +652,8 @@ static void copy_stays_detached_beside_an_unseen_one(void **state)
 	assert_int_equal(report(COPY_DETACHED), TURN_ATTACH);
 }
 
-static void leftovers_count_beside_a_copy_of_an_earlier_boot(void **state)
+static void leftovers_count_beside_a_copy_of_an_earlier_boot(void **)
 {
-	(void)state;
 	copy->state = COPY_DETACHED;
 	fact->is_of_later_boot = 1;
 	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
@@ -695,9 +665,8 @@ static void leftovers_count_beside_a_copy_of_an_earlier_boot(void **state)
 }
 
 /* An address has its own proof, so its package does not wait for that of the node. */
-static void leftovers_count_on_a_lost_copy_too(void **state)
+static void leftovers_count_on_a_lost_copy_too(void **)
 {
-	(void)state;
 	package.resources[0].kind = RESOURCE_ADDRESS;
 	copy->state = COPY_HALTED;
 	fact->has_keeper = 0;
@@ -708,18 +677,16 @@ static void leftovers_count_on_a_lost_copy_too(void **state)
 	assert_int_equal(report(COPY_HALTED), TURN_START);
 }
 
-static void the_loss_of_a_base_excuses_no_leftovers(void **state)
+static void the_loss_of_a_base_excuses_no_leftovers(void **)
 {
-	(void)state;
 	fact->is_baseless = fact->has_leftovers = 1;
 	fact->failure = FAILURE_START_TIMEOUT;
 	report(COPY_HALTED);
 	assert_false(flags->is_enabled);
 }
 
-static void another_boot_does_not_vouch_for_a_detached_copy(void **state)
+static void another_boot_does_not_vouch_for_a_detached_copy(void **)
 {
-	(void)state;
 	copy->state = COPY_DETACHED;
 	fact->has_keeper = 0;
 	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
@@ -730,9 +697,8 @@ static void another_boot_does_not_vouch_for_a_detached_copy(void **state)
 	assert_true(copy->state == COPY_HALTED && !copy->is_unseen);
 }
 
-static void the_last_node_needs_its_proof_too(void **state)
+static void the_last_node_needs_its_proof_too(void **)
 {
-	(void)state;
 	world.nodes[CLUSTER_NODES_MAX] = (struct plan_node){ .state = NODE_LOST,
 							     .proven = PROVEN_DATA };
 	world.states[0].copies[CLUSTER_NODES_MAX].state = COPY_RUNNING;
@@ -741,11 +707,10 @@ static void the_last_node_needs_its_proof_too(void **state)
 	world.states[0].copies[CLUSTER_NODES_MAX].state = COPY_HALTED;
 }
 
-static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **state)
+static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **)
 {
 	const struct plan_node other = world.nodes[B];
 
-	(void)state;
 	world.nodes[A] = (struct plan_node){ .state = NODE_LOST, .proven = PROVEN_DATA };
 	assert_int_equal(plan_proven(&world, 0), PROVEN_DATA);
 	/* Each lost node that had it must be proven. */
@@ -762,9 +727,8 @@ static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **state)
 	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
 }
 
-static void a_node_that_joins_is_not_remembered(void **state)
+static void a_node_that_joins_is_not_remembered(void **)
 {
-	(void)state;
 	package.stickiness = 100;
 	package.nodes[0] = (struct package_node){ "b", 0 };
 	package.nodes[package.nodes_count++] = (struct package_node){ "a", 0 };
@@ -778,9 +742,8 @@ static void a_node_that_joins_is_not_remembered(void **state)
 }
 
 /* It prefers b, and is found on a again and again. */
-static void unrest_ends_until_something_changes(void **state)
+static void unrest_ends_until_something_changes(void **)
 {
-	(void)state;
 	package.nodes[package.nodes_count++] = (struct package_node){ "b", 10 };
 	for (int lost = 0; lost < 20; lost++)
 		assert_int_equal(report(COPY_RUNNING), TURN_STOP);

@@ -21,20 +21,17 @@ void log_await(void)
 {
 }
 
-void keeper_say(const char *fmt, ...)
+void keeper_say(const char *, ...)
 {
-	(void)fmt;
 }
 
-unsigned storage_guards(const struct keeper *keeper)
+unsigned storage_guards(const struct keeper *)
 {
-	(void)keeper;
 	return 1;
 }
 
-int storage_is_guarded(const struct keeper *keeper, const char *path)
+int storage_is_guarded(const struct keeper *, const char *path)
 {
-	(void)keeper;
 	return strcmp(path, "/guarded") == 0;
 }
 
@@ -50,9 +47,8 @@ static unsigned needs(const char *lines)
 			     package.resources);
 }
 
-static void an_ejection_ends_no_address_and_no_other_mount(void **state)
+static void an_ejection_ends_no_address_and_no_other_mount(void **)
 {
-	(void)state;
 	assert_int_equal(needs(AGENT "ocf:heartbeat:pgsql"), 0);
 	assert_int_equal(needs(AGENT "ocf:heartbeat:Filesystem\nagent_parameter device /guarded"),
 			 0);
@@ -66,9 +62,8 @@ static void an_ejection_ends_no_address_and_no_other_mount(void **state)
 	assert_int_equal(needs("run_script /control"), PROVEN_PROCESSES);
 }
 
-static void an_unknown_agent_waits_unless_the_file_vouches(void **state)
+static void an_unknown_agent_waits_unless_the_file_vouches(void **)
 {
-	(void)state;
 	assert_int_equal(needs(AGENT "ocf:heartbeat:Route"), PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "ocf:heartbeat:VirtualDomain"), PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "ocf:heartbeat:docker"), PROVEN_PROCESSES);

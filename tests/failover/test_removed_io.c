@@ -18,9 +18,8 @@ static const struct cluster_conf conf = { .nodes[1].name = "a" };
 static const struct package package;
 static struct change change;
 
-int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value)
+int mirror_value_out(struct bytes_out *, unsigned, const json_t *)
 {
-	(void)out, (void)v, (void)value;
 	return 1;
 }
 
@@ -34,18 +33,16 @@ static int is_kept(struct copy copy)
 	return memcmp(&change.world.states[0].copies[2], &copy, sizeof copy) == 0;
 }
 
-static void what_may_still_run_is_never_forgotten(void **state)
+static void what_may_still_run_is_never_forgotten(void **)
 {
-	(void)state;
 	assert_true(is_kept((struct copy){ .state = COPY_DETACHED }));
 	assert_true(is_kept((struct copy){ .has_leftovers = 1 }));
 	assert_false(is_kept((struct copy){ .is_disabled = 1 }));
 	assert_true(removed_have_remains());
 }
 
-static void an_old_file_removes_no_node_and_lets_none_be_added(void **state)
+static void an_old_file_removes_no_node_and_lets_none_be_added(void **)
 {
-	(void)state;
 	is_kept((struct copy){ 0 });
 	assert_false(removed_have_remains());
 	packaged.has_old_config = 1;

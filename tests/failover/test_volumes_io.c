@@ -40,29 +40,25 @@ static int scans;    /* commands that would read every disk */
 static int removals; /* without LVM */
 static int has_new_mark;
 
-void storage_nodes_each(const struct keeper *keeper, void (*found)(const char *node, void *context),
+void storage_nodes_each(const struct keeper *, void (*found)(const char *node, void *context),
 			void *context)
 {
-	(void)keeper;
 	found("/guarded", context);
 }
 
-int device_node(const char *number, char node[DEVICE_NODE_BYTES])
+int device_node(const char *, char node[DEVICE_NODE_BYTES])
 {
-	(void)number;
 	snprintf(node, DEVICE_NODE_BYTES, "/guarded");
 	return 0;
 }
 
-int mapping_may_be_open(const char *name)
+int mapping_may_be_open(const char *)
 {
-	(void)name;
 	return is_swap;
 }
 
-int mapping_remove(const char *name)
+int mapping_remove(const char *)
 {
-	(void)name;
 	mapped_uuid = NULL;
 	return ++removals;
 }
@@ -73,9 +69,8 @@ int unlink(const char *path)
 	return 0;
 }
 
-void volumes_lock_free(const struct keeper *keeper, const char *name)
+void volumes_lock_free(const struct keeper *, const char *)
 {
-	(void)keeper, (void)name;
 	is_locked = 0;
 }
 
@@ -89,35 +84,30 @@ ssize_t file_read(const char *path, char *text, size_t size)
 			strstr(path, "uuid") ? mapped_uuid : "holdfast--none-data");
 }
 
-int device_is_below_another(const char *number)
+int device_is_below_another(const char *)
 {
-	(void)number;
 	return 0;
 }
 
-uint64_t device_writes(const char *number)
+uint64_t device_writes(const char *)
 {
-	(void)number;
 	return 0;
 }
 
-int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err)
+int taken_end(const struct keeper *, const struct taken *, struct err *)
 {
-	(void)keeper, (void)taken, (void)err;
 	return is_mounted = 0;
 }
 
-void mounts_openers_end(const char *number, const char *node, int signal)
+void mounts_openers_end(const char *, const char *, int signal)
 {
-	(void)number, (void)node;
 	is_open &= signal != SIGKILL;
 }
 
-int glob(const char *pattern, int flags, int (*failed)(const char *, int), glob_t *found)
+int glob(const char *pattern, int, int (*)(const char *, int), glob_t *found)
 {
 	static char *paths[] = { mapped_path, (char *)"/guarded" }, *disk = (char *)"/disk";
 
-	(void)flags, (void)failed;
 	*found = (glob_t){ .gl_pathc = mapped_uuid ? 2 : 0, .gl_pathv = paths };
 	if (!strstr(pattern, "dm-*"))
 		*found = (glob_t){ .gl_pathc = strstr(pattern, "slaves") != NULL,
@@ -125,9 +115,8 @@ int glob(const char *pattern, int flags, int (*failed)(const char *, int), glob_
 	return 0;
 }
 
-void globfree(glob_t *found)
+void globfree(glob_t *)
 {
-	(void)found;
 }
 
 int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
@@ -152,65 +141,53 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 	return lvm_status;
 }
 
-void keeper_say(const char *fmt, ...)
+void keeper_say(const char *, ...)
 {
-	(void)fmt;
 }
 
-unsigned storage_guards(const struct keeper *keeper)
+unsigned storage_guards(const struct keeper *)
 {
-	(void)keeper;
 	return 1;
 }
 
-int storage_guards_have(const struct keeper *keeper, const char *tag)
+int storage_guards_have(const struct keeper *, const char *)
 {
-	(void)keeper, (void)tag;
 	return 1;
 }
 
-int storage_is_guarded(const struct keeper *keeper, const char *path)
+int storage_is_guarded(const struct keeper *, const char *path)
 {
-	(void)keeper;
 	return !is_nothing_guarded && strstr(path, "/guarded");
 }
 
-int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err)
+int storage_owner_check(const struct keeper *, const char *path, struct err *err)
 {
-	(void)keeper;
 	return strcmp(path, "/foreign") ? 0 : err_set(err, RC_CONFIG, NULL, "another lock's");
 }
 
-int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err)
+int storage_copy_check(const struct keeper *, const char *path, struct err *err)
 {
-	(void)keeper;
 	return strcmp(path, "/copy") ? 0 : err_set(err, RC_CONFIG, NULL, "a copy");
 }
 
-int storage_mark(const struct keeper *keeper, const struct resource *resource, const char *text,
-		 struct err *err)
+int storage_mark(const struct keeper *, const struct resource *, const char *, struct err *)
 {
-	(void)keeper, (void)resource, (void)text, (void)err;
 	has_new_mark = 1;
 	return 0;
 }
 
-int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
-		   size_t size)
+int storage_marked(const struct keeper *, const struct resource *, char *text, size_t size)
 {
-	(void)keeper, (void)resource;
 	snprintf(text, size, "%s", is_marked ? "u-1" : "");
 	return is_marked;
 }
 
-void storage_unmark(const struct keeper *keeper, const struct resource *resource)
+void storage_unmark(const struct keeper *, const struct resource *)
 {
-	(void)keeper, (void)resource;
 }
 
-static void an_ejection_is_enough_only_if_all_disks_are_guarded(void **state)
+static void an_ejection_is_enough_only_if_all_disks_are_guarded(void **)
 {
-	(void)state;
 	report = "  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.needs(&nobody, &group), 0);
 	lvm_status = 5;
@@ -220,11 +197,10 @@ static void an_ejection_is_enough_only_if_all_disks_are_guarded(void **state)
 	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
 }
 
-static void a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched(void **state)
+static void a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched(void **)
 {
 	struct err err;
 
-	(void)state;
 	report = "  b,0,/copy,u1\n  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
 	report = "  a,0,/local,u2\n  b,0,/guarded,u1\n";
@@ -236,11 +212,10 @@ static void a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched(void **state)
 	assert_int_equal(changes, 0);
 }
 
-static void a_group_that_is_active_outside_its_package_is_refused(void **state)
+static void a_group_that_is_active_outside_its_package_is_refused(void **)
 {
 	struct err err;
 
-	(void)state;
 	report = "  b,0,/guarded,u1\n";
 	mapped_uuid = "LVM-u1";
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_BUSY);
@@ -250,11 +225,10 @@ static void a_group_that_is_active_outside_its_package_is_refused(void **state)
 	assert_int_equal(volumes_driver.check(&nobody, &group, &err), RC_STATE);
 }
 
-static void a_stop_ends_who_uses_a_volume(void **state)
+static void a_stop_ends_who_uses_a_volume(void **)
 {
 	struct err err;
 
-	(void)state;
 	report = "";
 	mapped_uuid = "LVM-u1";
 	/* Not of a group that the package has not taken. */
@@ -273,11 +247,10 @@ static void a_stop_ends_who_uses_a_volume(void **state)
 	assert_non_null(mapped_uuid);
 }
 
-static void lvm_reads_no_other_disk_unless_the_group_lacks_one(void **state)
+static void lvm_reads_no_other_disk_unless_the_group_lacks_one(void **)
 {
 	struct err err;
 
-	(void)state;
 	report = "  b,1,/guarded,u-1\n";
 	mapped_uuid = NULL;
 	scans = 0;
@@ -290,11 +263,10 @@ static void lvm_reads_no_other_disk_unless_the_group_lacks_one(void **state)
 	assert_int_equal(scans, 1);
 }
 
-static void only_an_idle_group_stops_without_lvm(void **state)
+static void only_an_idle_group_stops_without_lvm(void **)
 {
 	struct err err;
 
-	(void)state;
 	mapped_uuid = "LVM-u1";
 	is_marked = is_swap = lvm_status = 1;
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), RC_BUSY);
@@ -304,9 +276,8 @@ static void only_an_idle_group_stops_without_lvm(void **state)
 	lvm_status = 0;
 }
 
-static void the_volumes_of_an_agent_are_freed_too(void **state)
+static void the_volumes_of_an_agent_are_freed_too(void **)
 {
-	(void)state;
 	mapped_uuid = "LVM-u1";
 	is_mounted = is_open = is_locked = is_nothing_guarded = 1;
 	volumes_agent_free(&nobody, &group);
@@ -316,20 +287,18 @@ static void the_volumes_of_an_agent_are_freed_too(void **state)
 	assert_false(is_mounted || is_open || is_locked);
 }
 
-static void a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection(void **state)
+static void a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection(void **)
 {
-	(void)state;
 	mapped_uuid = "LVM-u1";
 	assert_int_equal(volumes_driver.needs_now(&nobody, &group), 0);
 	strcpy(mapped_path, "/other");
 	assert_int_equal(volumes_driver.needs_now(&nobody, &group), PROVEN_PROCESSES);
 }
 
-static void a_group_that_lacks_a_disk_starts_nowhere(void **state)
+static void a_group_that_lacks_a_disk_starts_nowhere(void **)
 {
 	struct err err;
 
-	(void)state;
 	report = "  b,0,[unknown],u1\n  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.validate(&nobody, &group, &err), RC_CONFIG);
 	has_old_hints = 1;
@@ -339,20 +308,18 @@ static void a_group_that_lacks_a_disk_starts_nowhere(void **state)
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
 }
 
-static void a_mapping_that_cannot_be_read_proves_neither_start_nor_stop(void **state)
+static void a_mapping_that_cannot_be_read_proves_neither_start_nor_stop(void **)
 {
 	struct err err;
 
-	(void)state;
 	mapped_uuid = "mpath-u1";
 	strcpy(mapped_path, "/unreadable");
 	assert_true(volumes_are_active("holdfast-none", NULL));
 	assert_int_equal(volumes_driver.check(&nobody, &group, &err), RC_STATE);
 }
 
-static void lvm_that_hangs_is_given_up(void **state)
+static void lvm_that_hangs_is_given_up(void **)
 {
-	(void)state;
 	report = "  b,0,/guarded,u1\n";
 	/* One limit holds for all groups. */
 	lvm_seconds = 6;

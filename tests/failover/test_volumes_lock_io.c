@@ -21,9 +21,8 @@
 
 #include "failover/keeper/storage.h"
 
-void keeper_say(const char *fmt, ...)
+void keeper_say(const char *, ...)
 {
-	(void)fmt;
 }
 
 /* The signal that ends the holder of this file in a stop of the group "db". SIGTERM: it was spared. */
@@ -62,9 +61,8 @@ static void folder_enter(void)
 	mkdir("/run/lock/lvm", 0700);
 }
 
-static void only_the_holder_is_ended_and_mildly_first(void **state)
+static void only_the_holder_is_ended_and_mildly_first(void **)
 {
-	(void)state;
 	folder_enter();
 	assert_int_equal(holder_end("/run/lock/lvm/V_db", SIG_DFL), SIGINT);
 	assert_int_equal(holder_end("/run/lock/lvm/V_db", SIG_IGN), SIGKILL);
@@ -74,13 +72,12 @@ static void only_the_holder_is_ended_and_mildly_first(void **state)
 }
 
 /* This process takes the lock, and leaves it to a child. */
-static void who_no_longer_has_the_lock_is_spared(void **state)
+static void who_no_longer_has_the_lock_is_spared(void **)
 {
 	static const struct keeper without_lease;
 	pid_t pid;
 	int fd;
 
-	(void)state;
 	folder_enter();
 	fd = open("/run/lock/lvm/V_db", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	assert_int_equal(flock(fd, LOCK_EX), 0);

@@ -271,11 +271,9 @@ static void request_answer(netsnmp_agent_request_info *info, netsnmp_request_inf
 	}
 }
 
-static int objects_handler(netsnmp_mib_handler *handler, netsnmp_handler_registration *registration,
+static int objects_handler(netsnmp_mib_handler *, netsnmp_handler_registration *,
 			   netsnmp_agent_request_info *info, netsnmp_request_info *requests)
 {
-	(void)handler;
-	(void)registration;
 	behaviour_tick(behaviour, now_ms());
 	for (netsnmp_request_info *request = requests; request; request = request->next) {
 		if (!request->processed)
@@ -491,9 +489,8 @@ static void agent_start(void)
 		die("cannot serve %s", address);
 }
 
-static void on_signal(int signal)
+static void on_signal(int)
 {
-	(void)signal;
 	ended = 1;
 }
 

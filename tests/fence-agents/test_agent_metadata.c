@@ -54,9 +54,8 @@ static void read_changed(const char *from, const char *to)
 	read_text(text);
 }
 
-static void good_metadata(void **state)
+static void good_metadata(void **)
 {
-	(void)state;
 	read_text(good);
 	assert_string_equal(info.problem, "");
 	assert_true(info.valid);
@@ -71,9 +70,8 @@ static void good_metadata(void **state)
 	assert_string_equal(info.parameters[2], "port");
 }
 
-static void foreign_metadata(void **state)
+static void foreign_metadata(void **)
 {
-	(void)state;
 	read_changed("<!-- holdfast abi=\"1\" class=\"pdu\" json=\"1\" probe=\"1\" -->\n", "");
 	assert_true(info.valid);
 	assert_false(info.native || info.has_probe);
@@ -84,7 +82,7 @@ static void foreign_metadata(void **state)
 	assert_false(info.native);
 }
 
-static void changes_that_still_hold(void **state)
+static void changes_that_still_hold(void **)
 {
 	static const char *const changes[][2] = {
 		{ "<symlink name=\"fence_y\" shortdesc=\"For Y\"/>\n", "" },
@@ -96,14 +94,13 @@ static void changes_that_still_hold(void **state)
 		{ "name=\"action\"", "name=\"option\"" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
 		read_changed(changes[i][0], changes[i][1]);
 		assert_string_equal(info.problem, "");
 	}
 }
 
-static void changes_that_do_not_hold(void **state)
+static void changes_that_do_not_hold(void **)
 {
 	static const char *const changes[][3] = {
 		{ "</resource-agent>", "", "not well-formed" },
@@ -137,7 +134,6 @@ static void changes_that_do_not_hold(void **state)
 		  "document type" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
 		read_changed(changes[i][0], changes[i][1]);
 		assert_false(info.valid);
@@ -156,13 +152,12 @@ static const char growing[] =
 static const char fetching[] = "<!DOCTYPE r [<!ENTITY x SYSTEM \"/etc/passwd\">]>"
 			       "<resource-agent>&x;</resource-agent>";
 
-static void what_is_no_metadata(void **state)
+static void what_is_no_metadata(void **)
 {
 	static const char *const texts[] = {
 		"", "usage: fence_x\n", "<a/>", "\xff\xfe<", "<resource-agent/>", growing, fetching,
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
 		read_text(texts[i]);
 		assert_false(info.valid);
@@ -171,9 +166,8 @@ static void what_is_no_metadata(void **state)
 	}
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-	(void)state;
 	agent_info_clear(&info);
 	return 0;
 }

@@ -69,7 +69,7 @@ static void feed(struct fence_ctx *ctx, const char *text)
 	free(copy);
 }
 
-static void test_seconds(void **state)
+static void test_seconds(void **)
 {
 	static const struct {
 		const char *text;
@@ -91,7 +91,6 @@ static void test_seconds(void **state)
 		{ "0x10", -1 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		int64_t ms = -1;
 		int rc = agent_ms_parse(rows[i].text, &ms);
@@ -152,13 +151,12 @@ static void test_blanks_and_quotes(void **state)
 	assert_string_equal(fence_opt(ctx, "password"), "p=q \"x");
 }
 
-static void test_types_are_checked(void **state)
+static void test_types_are_checked(void **)
 {
 	static const char *const wrong[] = { "ipport=0",   "ipport=65536", "ipport=12x",
 					     "ipport=",	   "side=middle",  "power_timeout=soon",
 					     "retry_on=0", "method=off" };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
 		void *fresh = NULL;
 
@@ -232,7 +230,7 @@ static void test_argv_forms(void **state)
 	assert_string_equal(fence_opt(ctx, "username"), "x");
 }
 
-static void test_argv_errors(void **state)
+static void test_argv_errors(void **)
 {
 	static const char *const wrong[][3] = {
 		{ "--unknown=1" },   { "--pass=x" }, { "-Z" },
@@ -241,7 +239,6 @@ static void test_argv_errors(void **state)
 		{ "--", NULL },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
 		void *fresh = NULL;
 

@@ -47,9 +47,8 @@ static void answer(enum fencer_verb verb, const char *plugs, int status, const c
 	",\"cause\":" cause ",\"object\":\"10.0.0.7\","                                            \
 	"\"message\":\"what happened\",\"next\":\"what to do\",\"plugs\":[],\"elapsed_ms\":5}\n"
 
-static void native_off_proven(void **state)
+static void native_off_proven(void **)
 {
-	(void)state;
 	answer(FENCER_VERB_OFF, NULL, 0,
 	       "chatter\n" RESULT("off", 0, true, "off", "proven", true, "null"), "warning");
 	assert_int_equal(reply.core.rc, 0);
@@ -60,7 +59,7 @@ static void native_off_proven(void **state)
 	assert_string_equal(reply.message, "");
 }
 
-static void probe_found(void **state)
+static void probe_found(void **)
 {
 	static const char result[] =
 		"{\"agent\":\"fence_x\",\"action\":\"probe\",\"exit\":0,\"ok\":true,\"state\":"
@@ -78,7 +77,6 @@ static void probe_found(void **state)
 		{ "1", PERMISSION_UNKNOWN },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		char text[sizeof result + 8];
 
@@ -92,9 +90,8 @@ static void probe_found(void **state)
 	}
 }
 
-static void native_cause(void **state)
+static void native_cause(void **)
 {
-	(void)state;
 	answer(FENCER_VERB_OFF, NULL, 1,
 	       RESULT("off", 1, false, "unknown", "none", false, "\"auth\""), "");
 	assert_int_equal(reply.core.rc, RC_AUTH);
@@ -102,9 +99,8 @@ static void native_cause(void **state)
 	assert_string_equal(reply.next, "what to do");
 }
 
-static void native_status(void **state)
+static void native_status(void **)
 {
-	(void)state;
 	answer(FENCER_VERB_STATUS, NULL, 2,
 	       RESULT("status", 2, true, "off", "proven", false, "null"), "");
 	assert_int_equal(reply.core.rc, 0);
@@ -115,7 +111,7 @@ static void native_status(void **state)
 	assert_int_equal(reply.core.state, POWER_PARTIAL);
 }
 
-static void native_contradictions(void **state)
+static void native_contradictions(void **)
 {
 	static const struct {
 		enum fencer_verb verb;
@@ -147,7 +143,6 @@ static void native_contradictions(void **state)
 		{ FENCER_VERB_LIST, 0, RESULT("list", 0, true, "off", "proven", true, "null") },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		answer(cases[i].verb, NULL, cases[i].status, cases[i].out, "");
 		assert_int_equal(reply.core.rc, RC_PROTOCOL);
@@ -155,18 +150,16 @@ static void native_contradictions(void **state)
 	}
 }
 
-static void native_words_that_are_not_ours(void **state)
+static void native_words_that_are_not_ours(void **)
 {
-	(void)state;
 	answer(FENCER_VERB_OFF, NULL, 0, RESULT("off", 0, true, "dark", "Proven", true, "null"),
 	       "");
 	assert_int_equal(reply.core.state, POWER_UNKNOWN);
 	assert_int_equal(reply.core.proof, PROOF_NONE);
 }
 
-static void last_object_counts(void **state)
+static void last_object_counts(void **)
 {
-	(void)state;
 	answer(FENCER_VERB_OFF, NULL, 0,
 	       RESULT("off", 1, false, "on", "none", false, "\"state\"") RESULT(
 		       "off", 0, true, "off", "proven", true, "null") "{}\n{\"agent\":1}\n[]\n",
@@ -180,7 +173,7 @@ static void last_object_counts(void **state)
 
 /* ---- ends that are no answer ---- */
 
-static void killed_is_unknown(void **state)
+static void killed_is_unknown(void **)
 {
 	static const char out[] = RESULT("off", 0, true, "off", "proven", true, "null");
 	struct child_result result = { .exit_status = -1,
@@ -189,7 +182,6 @@ static void killed_is_unknown(void **state)
 				       .out_bytes = sizeof out - 1,
 				       .err = "" };
 
-	(void)state;
 	judge(FENCER_VERB_OFF, NULL, &result);
 	assert_int_equal(reply.core.rc, RC_INTERNAL);
 	assert_int_equal(reply.core.state, POWER_UNKNOWN);
@@ -203,9 +195,8 @@ static void killed_is_unknown(void **state)
 
 /* ---- other agents ---- */
 
-static void foreign_command_is_only_accepted(void **state)
+static void foreign_command_is_only_accepted(void **)
 {
-	(void)state;
 	answer(FENCER_VERB_OFF, "3", 0, "Success: Powered OFF\n", "");
 	assert_int_equal(reply.core.rc, 0);
 	assert_int_equal(reply.core.native, 0);
@@ -214,9 +205,8 @@ static void foreign_command_is_only_accepted(void **state)
 	assert_false(reply.core.was_off);
 }
 
-static void foreign_that_switched_nothing(void **state)
+static void foreign_that_switched_nothing(void **)
 {
-	(void)state;
 	answer(FENCER_VERB_OFF, "3", 0, "Success: Already OFF\n", "");
 	assert_int_equal(reply.core.proof, PROOF_ACCEPTED);
 	assert_true(reply.core.was_off);
@@ -278,13 +268,12 @@ static void foreign_status(void **state)
 }
 
 /* What came, and what was expected. */
-static void foreign_status_words(void **state)
+static void foreign_status_words(void **)
 {
 	struct child_result result = {
 		.exit_status = 2, .out = "Status: OFF", .out_bytes = 11, .out_dropped = 1, .err = ""
 	};
 
-	(void)state;
 	answer(FENCER_VERB_STATUS, NULL, 2, "", "ERROR: Unknown option 'json'\n");
 	assert_int_equal(reply.core.rc, RC_PROTOCOL);
 	assert_string_equal(reply.message, "exit status 2 with \"ERROR: Unknown option 'json'\", "
@@ -301,14 +290,13 @@ static void foreign_status_words(void **state)
 }
 
 /* An agent that owes a result has given no answer without one, whatever it prints. */
-static void native_without_a_result(void **state)
+static void native_without_a_result(void **)
 {
 	static const enum fencer_verb verbs[] = { FENCER_VERB_OFF, FENCER_VERB_ON,
 						  FENCER_VERB_STATUS, FENCER_VERB_LIST,
 						  FENCER_VERB_PROBE };
 	struct child_result result = { .out = "Status: ON\n", .out_bytes = 11, .err = "" };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
 		struct agent_question question = { .verb = verbs[i],
 						   .separator = ",",
@@ -323,7 +311,7 @@ static void native_without_a_result(void **state)
 	}
 }
 
-static void foreign_list_with_separator(void **state)
+static void foreign_list_with_separator(void **)
 {
 	static const struct {
 		const char *plugs, *separator;
@@ -336,7 +324,6 @@ static void foreign_list_with_separator(void **state)
 		{ "1,2", "", RC_NO_SUCH_PLUG },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		struct child_result result = { .out = "1,a\n2,b\n", .out_bytes = 8, .err = "" };
 		struct agent_question question = { .verb = FENCER_VERB_LIST,
@@ -348,7 +335,7 @@ static void foreign_list_with_separator(void **state)
 	}
 }
 
-static void foreign_list(void **state)
+static void foreign_list(void **)
 {
 	static const struct {
 		const char *plugs, *out;
@@ -373,7 +360,6 @@ static void foreign_list(void **state)
 		{ "a,b", "x,a,b\n\"a,b\",\n", RC_NO_SUCH_PLUG },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		answer(FENCER_VERB_LIST, cases[i].plugs, 0, cases[i].out, "");
 		assert_int_equal(reply.core.rc, cases[i].rc);
@@ -383,13 +369,12 @@ static void foreign_list(void **state)
 }
 
 /* A list that was cut off does not tell what it lacks. */
-static void foreign_list_cut_off(void **state)
+static void foreign_list_cut_off(void **)
 {
 	struct child_result result = {
 		.out = "1,a\n2,b\n", .out_bytes = 8, .out_dropped = 100, .err = ""
 	};
 
-	(void)state;
 	judge(FENCER_VERB_LIST, "3", &result);
 	assert_int_equal(reply.core.rc, RC_PROTOCOL);
 	judge(FENCER_VERB_LIST, "2", &result);
@@ -398,7 +383,7 @@ static void foreign_list_cut_off(void **state)
 
 #define STAMP "2026-01-01 10:00:00,123 "
 
-static void foreign_causes(void **state)
+static void foreign_causes(void **)
 {
 	static const struct {
 		const char *err;
@@ -436,7 +421,6 @@ static void foreign_causes(void **state)
 		{ "colour \x1b[31mred\x1b[0m \xff\n", RC_INTERNAL, "colour  [31mred [0m ?" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		answer(FENCER_VERB_OFF, NULL, 1, "", cases[i].err);
 		assert_string_equal(reply.message, cases[i].message);
@@ -444,9 +428,8 @@ static void foreign_causes(void **state)
 	}
 }
 
-static void foreign_probe_is_no_answer(void **state)
+static void foreign_probe_is_no_answer(void **)
 {
-	(void)state;
 	answer(FENCER_VERB_PROBE, NULL, 0, "Status: ON\n", "");
 	assert_int_equal(reply.core.rc, RC_PROTOCOL);
 	assert_int_equal(reply.core.state, POWER_UNKNOWN);

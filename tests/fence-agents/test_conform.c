@@ -26,7 +26,7 @@ static struct conform_seen seen(int status, int signal, int timed_out)
 }
 
 /* Which exit statuses meet an expectation: 0, 1, 2, 77; then a signal, then a timeout. */
-static void judge_exit_status(void **state)
+static void judge_exit_status(void **)
 {
 	static const struct {
 		enum conform_expect expect;
@@ -43,7 +43,6 @@ static void judge_exit_status(void **state)
 					      seen(77, 0, 0), seen(-1, 11, 0), seen(-1, 15, 1) };
 	char why[300];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++)
 		for (size_t j = 0; j < 6; j++) {
 			int met = conform_judge(table[i].expect, &runs[j], why, sizeof why);
@@ -54,12 +53,11 @@ static void judge_exit_status(void **state)
 		}
 }
 
-static void judge_says_why(void **state)
+static void judge_says_why(void **)
 {
 	struct conform_seen run = { .exit_status = 1, .out = "x\n", .out_bytes = 2 };
 	char why[300];
 
-	(void)state;
 	run.err = "first\nlogin refused\n\n";
 	run.err_bytes = strlen(run.err);
 	conform_judge(CONFORM_EXPECT_OK, &run, why, sizeof why);
@@ -70,16 +68,15 @@ static void judge_says_why(void **state)
 	assert_string_equal(why, "exit status 0 (x); required is 1 (failed)");
 }
 
-static void verdicts(void **state)
+static void verdicts(void **)
 {
-	(void)state;
 	assert_int_equal(conform_verdict_of(CONFORM_MUST, 1), CONFORM_PASS);
 	assert_int_equal(conform_verdict_of(CONFORM_MUST, 0), CONFORM_FAIL);
 	assert_int_equal(conform_verdict_of(CONFORM_SHOULD, 0), CONFORM_MISSED);
 	assert_int_equal(conform_verdict_of(CONFORM_HOLDFAST, 0), CONFORM_FAIL);
 }
 
-static void xml_only(void **state)
+static void xml_only(void **)
 {
 	static const struct {
 		const char *text;
@@ -95,7 +92,6 @@ static void xml_only(void **state)
 	};
 	char why[200];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
 		int is = conform_is_xml_only(table[i].text, strlen(table[i].text), why, sizeof why);
 
@@ -139,7 +135,7 @@ static void lists(void **state)
 	}
 }
 
-static void lists_changed(void **state)
+static void lists_changed(void **)
 {
 	static const char before[] = "1,,ON\n2,b,OFF\n3,,UNKNOWN\n\n4,,ON\n";
 	static const struct {
@@ -156,7 +152,6 @@ static void lists_changed(void **state)
 	char why[200];
 	size_t others;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
 		int changed = conform_list_changed(before, strlen(before), table[i].after,
 						   strlen(table[i].after), "1", &others, why,
@@ -171,11 +166,10 @@ static void lists_changed(void **state)
 	assert_int_equal(others, 0);
 }
 
-static void words(void **state)
+static void words(void **)
 {
 	char line[100];
 
-	(void)state;
 	assert_int_equal(conform_status_said("Status: ON\n", 11), 1);
 	assert_int_equal(conform_status_said("x\nStatus: OFF\n", 14), 0);
 	assert_int_equal(conform_status_said("off", 3), -1);
@@ -189,7 +183,7 @@ static void words(void **state)
 	assert_false(conform_has_secret("abc", 3, "abc"));
 }
 
-static void option_names(void **state)
+static void option_names(void **)
 {
 	static const struct {
 		const char *given, *name;
@@ -210,7 +204,6 @@ static void option_names(void **state)
 	};
 	char name[64];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
 		conform_option_name(table[i].given, name, sizeof name);
 		assert_string_equal(name, table[i].name);
@@ -219,11 +212,10 @@ static void option_names(void **state)
 	}
 }
 
-static void long_options(void **state)
+static void long_options(void **)
 {
 	char name[64];
 
-	(void)state;
 	assert_true(conform_long_option("-a, --ip=[ip]", name, sizeof name));
 	assert_string_equal(name, "ip");
 	assert_true(conform_long_option("-v, --verbose", name, sizeof name));
@@ -237,7 +229,7 @@ static void long_options(void **state)
 	"\"state\":\"%s\",\"proof\":\"%s\",\"off_proven\":%s,\"cause\":%s,\"object\":\"\","        \
 	"\"message\":\"%s\",\"next\":\"\",\"plugs\":[],\"elapsed_ms\":1}\n"
 
-static void results(void **state)
+static void results(void **)
 {
 	static const struct {
 		const char *action;
@@ -270,7 +262,6 @@ static void results(void **state)
 	};
 	char text[1024], why[200];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
 		struct conform_seen run = { .exit_status = table[i].status, .err = "" };
 		int good;
@@ -288,13 +279,12 @@ static void results(void **state)
 	}
 }
 
-static void results_that_are_none(void **state)
+static void results_that_are_none(void **)
 {
 	static const char *const texts[] = { "",   "Status: ON\n",  "[]",
 					     "{}", "{\"agent\":1}", "{} {}" };
 	char why[200];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
 		struct conform_seen run = { .out = texts[i],
 					    .out_bytes = strlen(texts[i]),

@@ -42,11 +42,10 @@ static struct fence_conf *parse_good(const char *text)
 	return conf;
 }
 
-static void test_defaults(void **state)
+static void test_defaults(void **)
 {
 	struct fence_conf *conf = parse_good("");
 
-	(void)state;
 	assert_int_equal(conf->timeout_ms, 120000);
 	assert_int_equal(conf->parallel, 128);
 	assert_int_equal(conf->retries, 2);
@@ -57,7 +56,7 @@ static void test_defaults(void **state)
 	fence_conf_free(conf);
 }
 
-static void test_whole(void **state)
+static void test_whole(void **)
 {
 	struct fence_conf *conf = parse_good(
 		"CLUSTER_NAME demo # other parts are passed over\n"
@@ -78,7 +77,6 @@ static void test_whole(void **state)
 		"FENCE_DEVICE pdu-b\n  FENCE_AGENT fence_apc\n");
 	const struct fence_target *node;
 
-	(void)state;
 	assert_int_equal(conf->parallel, 8);
 	assert_int_equal(conf->timeout_ms, 60000);
 	assert_int_equal(conf->retries, 0);
@@ -115,13 +113,12 @@ static void test_whole(void **state)
 }
 
 /* A plug may hold a colon, and with plug_separator a comma. */
-static void test_plug_names(void **state)
+static void test_plug_names(void **)
 {
 	struct fence_conf *conf = parse_good(
 		"FENCE_DEVICE d\nFENCE_AGENT fence_x\nFENCE_OPTION plug-separator ;\n"
 		"NODE_NAME n\nFENCE_LEVEL 1 d:1:2 \"d:a,b;c,b\"\n");
 
-	(void)state;
 	assert_string_equal(conf->targets[0].legs[0].plugs, "1:2");
 	assert_string_equal(conf->targets[0].legs[1].plugs, "a,b;c,b");
 	fence_conf_free(conf);
@@ -255,9 +252,8 @@ static const struct {
 	  "f:6:25: pdu-a:5,4: this device and plug is in the level already, expected once" },
 };
 
-static void test_golden_errors(void **state)
+static void test_golden_errors(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof golden / sizeof *golden; i++) {
 		struct fence_conf *conf;
 		struct err err;
@@ -270,22 +266,20 @@ static void test_golden_errors(void **state)
 }
 
 /* The same device at another level, or another plug of it, is no mistake. */
-static void test_allowed(void **state)
+static void test_allowed(void **)
 {
-	(void)state;
 	fence_conf_free(parse_good(DEVICES "NODE_NAME n\nFENCE_LEVEL 1 pdu-a:3 pdu-a:4\n"
 					   "FENCE_LEVEL 2 pdu-a:3\nFENCE_LEVEL 9 bmc1\n"));
 	fence_conf_free(parse_good(DEVICES "NODE_NAME n\nFENCE_LEVEL 1 bmc1\nFENCE_TIMEOUT 3\n"));
 	fence_conf_free(parse_good("NODE_TIMEOUT 3\nUSER_NAME x\nSITE_NAME y\n"));
 }
 
-static void test_legs_limit(void **state)
+static void test_legs_limit(void **)
 {
 	char text[4096] = DEVICES "NODE_NAME n\nFENCE_LEVEL 1";
 	struct fence_conf *conf;
 	struct err err;
 
-	(void)state;
 	for (int i = 0; i < 65; i++)
 		snprintf(text + strlen(text), sizeof text - strlen(text), " pdu-a:%d", i);
 	assert_int_equal(parse(text, &conf, &err), RC_CONFIG);
@@ -294,7 +288,7 @@ static void test_legs_limit(void **state)
 	fence_conf_free(parse_good(text));
 }
 
-static void test_secret_names(void **state)
+static void test_secret_names(void **)
 {
 	static const char *const secret[] = { "password",
 					      "passwd",
@@ -324,7 +318,6 @@ static void test_secret_names(void **state)
 					    "secure",
 					    "ssh_options" };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof secret / sizeof *secret; i++)
 		assert_true(fence_kv_is_secret(secret[i]));
 	for (size_t i = 0; i < sizeof open / sizeof *open; i++)
@@ -336,18 +329,16 @@ static void test_secret_names(void **state)
 static char folder[] = "/tmp/test_fence_conf.XXXXXX";
 static char file[64];
 
-static int folder_make(void **state)
+static int folder_make(void **)
 {
-	(void)state;
 	if (!mkdtemp(folder))
 		return -1;
 	snprintf(file, sizeof file, "%s/c", folder);
 	return 0;
 }
 
-static int folder_remove(void **state)
+static int folder_remove(void **)
 {
-	(void)state;
 	unlink(file);
 	return rmdir(folder);
 }
@@ -377,7 +368,7 @@ static int file_load(struct err *err)
 #define OPEN_TEXT "FENCE_DEVICE d\nFENCE_AGENT a\nFENCE_OPTION ip ::1\n"
 #define SECRET_TEXT OPEN_TEXT "FENCE_OPTION password hunter2\n"
 
-static void test_modes(void **state)
+static void test_modes(void **)
 {
 	static const struct {
 		const char *text;
@@ -393,7 +384,6 @@ static void test_modes(void **state)
 	char wanted[256];
 	struct err err;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
 		file_write(cases[i].text, strlen(cases[i].text), cases[i].mode);
 		assert_int_equal(file_load(&err), cases[i].rc);
@@ -410,11 +400,10 @@ static void test_modes(void **state)
 	assert_string_equal(err.next, wanted);
 }
 
-static void test_owner(void **state)
+static void test_owner(void **)
 {
 	struct err err;
 
-	(void)state;
 	if (geteuid() != 0)
 		skip();
 	file_write(SECRET_TEXT, strlen(SECRET_TEXT), 0600);
@@ -433,12 +422,11 @@ static void test_owner(void **state)
 	assert_non_null(strstr(err.next, "run: chmod go-w "));
 }
 
-static void test_odd_files(void **state)
+static void test_odd_files(void **)
 {
 	static char big[1024 * 1024 + 1];
 	struct err err;
 
-	(void)state;
 	unlink(file);
 	assert_int_equal(file_load(&err), RC_INTERNAL);
 	assert_non_null(strstr(err.text, "No such file"));

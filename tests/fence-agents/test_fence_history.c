@@ -26,9 +26,8 @@
 
 static char folder[64], path[128];
 
-static int folder_make(void **state)
+static int folder_make(void **)
 {
-	(void)state;
 	snprintf(folder, sizeof folder, "/tmp/holdfast-history-XXXXXX");
 	if (!mkdtemp(folder))
 		return -1;
@@ -36,11 +35,10 @@ static int folder_make(void **state)
 	return 0;
 }
 
-static int folder_remove(void **state)
+static int folder_remove(void **)
 {
 	char command[128];
 
-	(void)state;
 	snprintf(command, sizeof command, "rm -rf %s", folder);
 	return system(command);
 }
@@ -137,14 +135,13 @@ static int see_all_members(void *arg, const struct fence_history_record *r)
 	return 1;
 }
 
-static void what_is_written_is_read(void **state)
+static void what_is_written_is_read(void **)
 {
 	struct fence_history_record r = record("node1");
 	struct err err = { 0 };
 	struct stat st;
 	char deep[128];
 
-	(void)state;
 	assert_int_equal(append("node1"), 0);
 	assert_int_equal(fence_history_read(path, see_all_members, &r, NULL, &err), 0);
 	assert_int_equal(stat(path, &st), 0);
@@ -154,17 +151,15 @@ static void what_is_written_is_read(void **state)
 	assert_int_equal(st.st_mode & 07777, 0700);
 }
 
-static void missing_file_is_empty(void **state)
+static void missing_file_is_empty(void **)
 {
-	(void)state;
 	assert_int_equal(read_all(0).count, 0);
 }
 
-static void torn_tail_damages_only_itself(void **state)
+static void torn_tail_damages_only_itself(void **)
 {
 	static const char torn[] = "{\"time\":1700000000,\"kind\":\"tar";
 
-	(void)state;
 	append("one");
 	file_add(torn, sizeof torn - 1);
 	assert_int_equal(read_all(1).count, 1);
@@ -173,12 +168,11 @@ static void torn_tail_damages_only_itself(void **state)
 	assert_string_equal(read_all(1).last, "two");
 }
 
-static void garbage_is_skipped(void **state)
+static void garbage_is_skipped(void **)
 {
 	static const char garbage[] = "\n\0\0\0\n{}\n[1]\n{\"time\":\"x\"}\nnot json\n\xff\xfe\n";
 	char *longest = malloc(100000);
 
-	(void)state;
 	append("one");
 	file_add(garbage, sizeof garbage - 1);
 	memset(longest, '{', 100000);
@@ -190,7 +184,7 @@ static void garbage_is_skipped(void **state)
 	assert_int_equal(read_all(7).count, 2);
 }
 
-static void record_of_a_later_version_is_read(void **state)
+static void record_of_a_later_version_is_read(void **)
 {
 	static const char later[] =
 		"{\"time\":1,\"kind\":\"target\",\"operation\":\"off\",\"target\":\"later\","
@@ -198,18 +192,16 @@ static void record_of_a_later_version_is_read(void **state)
 		"\"proof\":\"proven\",\"off_proven\":true,\"on_proven\":false,\"elapsed_ms\":5,"
 		"\"message\":\"\",\"operator\":\"x\",\"colour\":\"blue\"}\n";
 
-	(void)state;
 	append("one");
 	file_add(later, sizeof later - 1);
 	assert_string_equal(read_all(0).last, "later");
 }
 
-static void full_disk_is_reported(void **state)
+static void full_disk_is_reported(void **)
 {
 	struct fence_history_record r = record("one");
 	struct err err = { 0 };
 
-	(void)state;
 	assert_int_equal(fence_history_append("/dev/full", &r, 1, &err), RC_INTERNAL);
 	assert_non_null(strstr(err.text, "/dev/full"));
 	assert_non_null(strstr(err.text, "space"));
@@ -217,12 +209,11 @@ static void full_disk_is_reported(void **state)
 
 /* The disk fills up in the middle of a record: what was there before stays readable, and so
  * does what comes when there is room again. */
-static void disk_full_in_the_middle(void **state)
+static void disk_full_in_the_middle(void **)
 {
 	struct rlimit old, small;
 	struct stat before, after;
 
-	(void)state;
 	append("one");
 	stat(path, &before);
 	getrlimit(RLIMIT_FSIZE, &old);
@@ -239,7 +230,7 @@ static void disk_full_in_the_middle(void **state)
 	assert_string_equal(read_all(0).last, "three");
 }
 
-static void rotation_keeps_one_older_file(void **state)
+static void rotation_keeps_one_older_file(void **)
 {
 	struct err err = { 0 };
 	char line[101], older[160];
@@ -247,7 +238,6 @@ static void rotation_keeps_one_older_file(void **state)
 	size_t lines = 0;
 	FILE *file;
 
-	(void)state;
 	memset(line, 'x', 99);
 	line[99] = '\n';
 	line[100] = '\0';
@@ -270,11 +260,10 @@ static void rotation_keeps_one_older_file(void **state)
 	assert_int_equal(lines, 1);
 }
 
-static void older_file_is_read_first(void **state)
+static void older_file_is_read_first(void **)
 {
 	char older[160];
 
-	(void)state;
 	append("one");
 	snprintf(older, sizeof older, "%s.1", path);
 	assert_int_equal(rename(path, older), 0);
@@ -341,23 +330,21 @@ static void several_writers(size_t max_bytes, size_t counts[2])
 	assert_int_equal(journal_read(path, 1000, count_line, counts, &err), 0);
 }
 
-static void writers_do_not_mix(void **state)
+static void writers_do_not_mix(void **)
 {
 	size_t counts[2];
 
-	(void)state;
 	several_writers(1 << 20, counts);
 	assert_int_equal(counts[0], 200);
 	assert_int_equal(counts[1], 0);
 }
 
-static void writers_rotate_in_turn(void **state)
+static void writers_rotate_in_turn(void **)
 {
 	size_t counts[2];
 	char older[160];
 	struct stat st;
 
-	(void)state;
 	several_writers(3000, counts);
 	assert_int_equal(counts[1], 0);
 	snprintf(older, sizeof older, "%s.1", path);
@@ -367,13 +354,12 @@ static void writers_rotate_in_turn(void **state)
 	assert_true(st.st_size <= 3000);
 }
 
-static void folder_that_cannot_be_made(void **state)
+static void folder_that_cannot_be_made(void **)
 {
 	struct fence_history_record r = record("one");
 	struct err err = { 0 };
 	char blocked[160];
 
-	(void)state;
 	append("one");
 	/* A file stands where a folder would have to be. */
 	snprintf(blocked, sizeof blocked, "%s/below/history", path);
@@ -384,7 +370,7 @@ static void folder_that_cannot_be_made(void **state)
 	assert_int_equal(append("one"), RC_INTERNAL);
 }
 
-static void what_is_not_a_file_is_refused(void **state)
+static void what_is_not_a_file_is_refused(void **)
 {
 	struct fence_history_record r = record("one");
 	struct seen seen = { 0 };
@@ -392,7 +378,6 @@ static void what_is_not_a_file_is_refused(void **state)
 	size_t skipped = 0;
 	char link[160];
 
-	(void)state;
 	assert_int_equal(fence_history_append(folder, &r, 1, &err), RC_INTERNAL);
 	append("one");
 	/* Not written through a link that somebody may have put there. */
@@ -410,14 +395,13 @@ static void what_is_not_a_file_is_refused(void **state)
 	assert_int_equal(seen.count, 0);
 }
 
-static void link_of_another_user_is_not_followed(void **state)
+static void link_of_another_user_is_not_followed(void **)
 {
 	struct seen seen = { 0 };
 	char link[160];
 	size_t skipped;
 	struct err err;
 
-	(void)state;
 	if (geteuid())
 		skip();
 	snprintf(link, sizeof link, "%s/link", folder);

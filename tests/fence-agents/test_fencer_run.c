@@ -133,9 +133,8 @@ static struct fencer_target_report *run_mood(const char *mood, const char *plugs
 	return run(op, timeout_ms);
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-	(void)state;
 	snprintf(folder, sizeof folder, "%s/fencer-XXXXXX", getenv("TMPDIR") ?: "/tmp");
 	if (!mkdtemp(folder) || !realpath("tests/fence-agents/stubs/stub_agent", agent))
 		return -1;
@@ -144,22 +143,20 @@ static int setup(void **state)
 	return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
 	char command[128];
 
-	(void)state;
 	fencer_report_free(report);
 	report = NULL;
 	snprintf(command, sizeof command, "rm -rf %s", folder);
 	return system(command);
 }
 
-static void off_of_a_good_device(void **state)
+static void off_of_a_good_device(void **)
 {
 	struct fencer_target_report *t = run_mood("good", "2", FENCER_OFF, 0);
 
-	(void)state;
 	assert_int_equal(t->rc, 0);
 	assert_int_equal(t->state, POWER_OFF);
 	assert_int_equal(t->proof, PROOF_PROVEN);
@@ -171,9 +168,8 @@ static void off_of_a_good_device(void **state)
 	assert_true(state_is(0, "off"));
 }
 
-static void other_operations(void **state)
+static void other_operations(void **)
 {
-	(void)state;
 	assert_int_equal(run_mood("good", NULL, FENCER_STATUS, 0)->state, POWER_ON);
 	assert_int_equal(run_mood("good", "1,3", FENCER_REBOOT, 0)->rc, 0);
 	assert_int_equal(report->targets->off_proven, 1);
@@ -185,18 +181,16 @@ static void other_operations(void **state)
 	assert_int_equal(run_mood("good", NULL, FENCER_ON, 0)->on_proven, 1);
 }
 
-static void plug_that_is_not_there(void **state)
+static void plug_that_is_not_there(void **)
 {
-	(void)state;
 	assert_int_equal(run_mood("good", "1,7", FENCER_OFF, 0)->rc, RC_NO_SUCH_PLUG);
 	assert_int_equal(report->targets->off_proven, 0);
 	assert_non_null(
 		strstr(report->targets->message, "node0: list: the device does not list plug 7"));
 }
 
-static void agent_without_effect(void **state)
+static void agent_without_effect(void **)
 {
-	(void)state;
 	assert_int_equal(run_mood("idle", NULL, FENCER_OFF, 0)->rc, RC_STATE);
 	assert_int_equal(report->targets->off_proven, 0);
 	assert_int_equal(report->targets->state, POWER_ON);
@@ -204,11 +198,10 @@ static void agent_without_effect(void **state)
 	assert_true(report->targets->next[0] != '\0');
 }
 
-static void agents_that_hang(void **state)
+static void agents_that_hang(void **)
 {
 	static const char *const words[] = { "hang", "deaf" };
 
-	(void)state;
 	setup_moods(NULL, 2, words);
 	run(FENCER_OFF, 300);
 	for (size_t i = 0; i < 2; i++) {
@@ -217,17 +210,15 @@ static void agents_that_hang(void **state)
 	}
 }
 
-static void stray_is_not_waited_for(void **state)
+static void stray_is_not_waited_for(void **)
 {
-	(void)state;
 	assert_int_equal(run_mood("stray", NULL, FENCER_OFF, 0)->rc, 0);
 }
 
-static void output_that_is_no_answer(void **state)
+static void output_that_is_no_answer(void **)
 {
 	static const char *const words[] = { "garbage", "crash", "usage", "contradict" };
 
-	(void)state;
 	setup_moods(NULL, 4, words);
 	run(FENCER_STATUS, 0);
 	for (size_t i = 0; i < 4; i++) {
@@ -245,18 +236,16 @@ static void output_that_is_no_answer(void **state)
 }
 
 /* 10 MB on each of stdout and stderr: the words behind them are lost, and with them the answer. */
-static void output_without_end(void **state)
+static void output_without_end(void **)
 {
-	(void)state;
 	assert_int_equal(run_mood("flood", NULL, FENCER_STATUS, 0)->rc, RC_PROTOCOL);
 	assert_int_equal(report->targets->state, POWER_UNKNOWN);
 	assert_int_equal(run_mood("flood", NULL, FENCER_OFF, 0)->off_proven, 0);
 	assert_true(report->targets->rc != 0);
 }
 
-static void secret_in_an_error_is_masked(void **state)
+static void secret_in_an_error_is_masked(void **)
 {
-	(void)state;
 	assert_int_equal(run_mood("gossip", NULL, FENCER_OFF, 0)->rc, RC_AUTH);
 	assert_null(strstr(report->targets->message, "hunter2"));
 	assert_non_null(strstr(report->targets->message, "password ******* refused"));
@@ -276,9 +265,8 @@ static void secret_in_an_error_is_masked(void **state)
 	assert_null(strstr(report->targets->message, "can"));
 }
 
-static int look_for_secret(void *arg, const struct fence_history_record *r)
+static int look_for_secret(void *, const struct fence_history_record *r)
 {
-	(void)arg;
 	assert_null(strstr(r->message, "hunter2"));
 	return 0;
 }
@@ -293,12 +281,11 @@ static int collect(void *arg, const struct fence_history_record *r)
 	return 0;
 }
 
-static void history_is_kept(void **state)
+static void history_is_kept(void **)
 {
 	char words[512] = "";
 	struct err err = { 0 };
 
-	(void)state;
 	run_mood("good", NULL, FENCER_OFF, 0);
 	run_mood("gossip", NULL, FENCER_OFF, 0);
 	run_mood("good", NULL, FENCER_STATUS, 0);
@@ -313,13 +300,12 @@ static void history_is_kept(void **state)
 	assert_non_null(report->history_error);
 }
 
-static void agent_that_does_not_exist(void **state)
+static void agent_that_does_not_exist(void **)
 {
 	static const char *const words[] = { "good" };
 	struct fencer_request request = { .conf = &conf, .targets = wanted, .targets_count = 1 };
 	struct err err = { 0 };
 
-	(void)state;
 	setup_moods(NULL, 1, words);
 	devices[0].agent = "fence_that_does_not_exist";
 	assert_int_equal(fencer_run(&request, &report, &err), RC_CONFIG);
@@ -328,13 +314,12 @@ static void agent_that_does_not_exist(void **state)
 }
 
 /* The agent exists, but cannot be started (no interpreter): a failure of that target alone. */
-static void agent_that_cannot_be_started(void **state)
+static void agent_that_cannot_be_started(void **)
 {
 	static const char *const words[] = { "good", "good" };
 	char broken[128];
 	FILE *file;
 
-	(void)state;
 	setup_moods(NULL, 2, words);
 	snprintf(broken, sizeof broken, "%s/broken", folder);
 	file = fopen(broken, "w");
@@ -379,11 +364,10 @@ static void interruption_cancels(int number)
 	nobody_is_left();
 }
 
-static void every_signal_to_end_cancels(void **state)
+static void every_signal_to_end_cancels(void **)
 {
 	static const int numbers[] = { SIGINT, SIGTERM, SIGQUIT, SIGHUP };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
 		fencer_report_free(report);
 		report = NULL;
@@ -392,7 +376,7 @@ static void every_signal_to_end_cancels(void **state)
 }
 
 /* Under nohup the terminal may go. */
-static void ignored_hangup_stays_ignored(void **state)
+static void ignored_hangup_stays_ignored(void **)
 {
 	static const char *const words[] = { "good", "good" };
 	static int number = SIGHUP;
@@ -407,7 +391,6 @@ static void ignored_hangup_stays_ignored(void **state)
 	};
 	struct err err = { 0 };
 
-	(void)state;
 	setup_moods(NULL, 2, words);
 	signal(SIGHUP, SIG_IGN);
 	assert_int_equal(fencer_run(&request, &report, &err), 0);
@@ -417,13 +400,12 @@ static void ignored_hangup_stays_ignored(void **state)
 }
 
 /* Somebody sits on the history: the results do not wait for him. */
-static void history_that_hangs_is_left_behind(void **state)
+static void history_that_hangs_is_left_behind(void **)
 {
 	int fd = open(history, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	mono_t until;
 	struct stat st;
 
-	(void)state;
 	assert_true(fd >= 0);
 	assert_int_equal(flock(fd, LOCK_EX), 0);
 	assert_int_equal(run_mood("good", NULL, FENCER_OFF, 0)->rc, 0);
@@ -440,9 +422,8 @@ static void history_that_hangs_is_left_behind(void **state)
 	}
 }
 
-static void plugs_that_cannot_be_listed(void **state)
+static void plugs_that_cannot_be_listed(void **)
 {
-	(void)state;
 	assert_int_equal(run_mood("unlisted", "2", FENCER_OFF, 0)->rc, RC_UNSUPPORTED);
 	assert_int_equal(report->targets->off_proven, 0);
 	assert_int_equal(report->targets->proof, PROOF_ACCEPTED);
@@ -455,9 +436,8 @@ static void plugs_that_cannot_be_listed(void **state)
 	assert_int_equal(report->targets->off_proven, 1);
 }
 
-static void plugs_with_a_separator_of_their_own(void **state)
+static void plugs_with_a_separator_of_their_own(void **)
 {
-	(void)state;
 	setup_moods("1;3", 1, (const char *const[]){ "good" });
 	options[0][4] = (struct fence_kv){ "plug-separator", ";", 0 };
 	run(FENCER_OFF, 0);
@@ -469,11 +449,10 @@ static void plugs_with_a_separator_of_their_own(void **state)
 }
 
 /* It has answered with results before: an API answer from it now is none. */
-static void native_agent_that_falls_silent(void **state)
+static void native_agent_that_falls_silent(void **)
 {
 	static const char *const words[] = { "native", "silent" };
 
-	(void)state;
 	setup_moods(NULL, 2, words);
 	conf.parallel = 1;
 	run(FENCER_STATUS, 0);
@@ -484,11 +463,10 @@ static void native_agent_that_falls_silent(void **state)
 	assert_non_null(strstr(report->targets[1].message, "Status: ON"));
 }
 
-static void many_targets(void **state)
+static void many_targets(void **)
 {
 	static const char *words[TARGETS];
 
-	(void)state;
 	for (size_t i = 0; i < TARGETS; i++)
 		words[i] = i % 8 == 7 ? "auth" : "good";
 	setup_moods("1", TARGETS, words);

@@ -468,9 +468,8 @@ static void seed_play(uint64_t seed)
 	free(memory);
 }
 
-static void random_runs_uphold_the_rules(void **state)
+static void random_runs_uphold_the_rules(void **)
 {
-	(void)state;
 	sim_play(&kit, SEEDS, seed_play);
 }
 

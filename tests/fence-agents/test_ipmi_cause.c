@@ -119,9 +119,8 @@ static const char *text_of(const struct ipmi_cause *cause, int code)
 	return buffer;
 }
 
-static void test_login(void **state)
+static void test_login(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < sizeof logins / sizeof logins[0]; i++) {
 		const struct login_case *c = &logins[i];
 		struct ipmi_packet answer = { .kind = IPMI_PACKET_V20, .stage = c->stage };
@@ -137,11 +136,10 @@ static void test_login(void **state)
 }
 
 /* A datagram that was cut short proves nothing about a password. */
-static void test_cut_answer(void **state)
+static void test_cut_answer(void **)
 {
 	static const enum ipmi_stage stages[] = { S(OPEN), S(RAKP2), S(RAKP4), S(ACTIVATE) };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof stages / sizeof stages[0]; i++) {
 		struct ipmi_packet answer = { .kind = IPMI_PACKET_V20,
 					      .stage = stages[i],
@@ -153,7 +151,7 @@ static void test_cut_answer(void **state)
 	}
 }
 
-static void test_network(void **state)
+static void test_network(void **)
 {
 	static const struct {
 		enum ipmi_stage stage;
@@ -169,7 +167,6 @@ static void test_network(void **state)
 		{ S(NONE), EPERM, RC_UNREACHABLE, "firewall" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		struct ipmi_evidence evidence = { .stage = cases[i].stage,
 						  .event = IPMI_EVENT_OS,
@@ -181,17 +178,16 @@ static void test_network(void **state)
 	}
 }
 
-static void test_downgrade(void **state)
+static void test_downgrade(void **)
 {
 	struct ipmi_evidence evidence = { .stage = S(OPEN), .event = IPMI_EVENT_DOWNGRADE };
 
-	(void)state;
 	assert_int_equal(ipmi_cause_login(&evidence)->rc, RC_UNSUPPORTED);
 	assert_non_null(strstr(text_of(ipmi_cause_login(&evidence), 0), "cipher suite 8"));
 }
 
 /* Table 5-2, whole. */
-static void test_command(void **state)
+static void test_command(void **)
 {
 	static const int codes[][2] = {
 		{ 0xc0, RC_BUSY },	  { 0xc1, RC_UNSUPPORTED }, { 0xc2, RC_UNSUPPORTED },
@@ -204,7 +200,6 @@ static void test_command(void **state)
 		{ 0xd5, RC_STATE },	  { 0xd6, RC_PRIVILEGE },   { 0xff, RC_PROTOCOL },
 	};
 
-	(void)state;
 	for (int code = 1; code < 256; code++) {
 		const struct ipmi_cause *cause = ipmi_cause_command((uint8_t)code);
 		int expected = RC_PROTOCOL; /* OEM and command-specific codes */
@@ -220,9 +215,8 @@ static void test_command(void **state)
 }
 
 /* No combination is without a cause, and none is a success. */
-static void test_total(void **state)
+static void test_total(void **)
 {
-	(void)state;
 	for (int stage = 0; stage <= IPMI_STAGE_SESSION; stage++)
 		for (int event = 0; event <= IPMI_EVENT_OS; event++)
 			for (int code = 0; code < 256; code++)
@@ -243,12 +237,11 @@ static void test_total(void **state)
 				}
 }
 
-static void test_compare(void **state)
+static void test_compare(void **)
 {
 	static const int order[] = { RC_UNREACHABLE, RC_TIMEOUT,   RC_PROTOCOL, RC_BUSY,
 				     RC_UNSUPPORTED, RC_PRIVILEGE, RC_AUTH };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof order / sizeof order[0]; i++)
 		for (size_t j = 0; j < sizeof order / sizeof order[0]; j++) {
 			int compared = ipmi_cause_compare(order[i], order[j]);
@@ -257,14 +250,13 @@ static void test_compare(void **state)
 		}
 }
 
-static void test_text(void **state)
+static void test_text(void **)
 {
 	static const struct ipmi_cause cause = { RC_AUTH, "{user}{auth} {cipher} {code} {errno}{",
 						 NULL };
 	struct ipmi_words filled = { .user = "u{cipher}", .auth = NULL, .cipher = 3, .code = 0xd4 };
 	char buffer[64], tiny[5];
 
-	(void)state;
 	ipmi_cause_text(&cause, &filled, buffer, sizeof buffer);
 	assert_string_equal(buffer, "u{cipher} 3 D4h 212{"); /* words are not read again */
 	ipmi_cause_text(&cause, &filled, tiny, sizeof tiny);

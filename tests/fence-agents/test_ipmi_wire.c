@@ -35,23 +35,21 @@ static struct ipmi_packet packet_of(const uint8_t *data, size_t bytes)
 #define V20(type, session, length)                                                                 \
 	6, 0, 0xff, 7, 6, (type), (session), 0, 0, 0, 9, 0, 0, 0, (length), 0
 
-static void test_capabilities(void **state)
+static void test_capabilities(void **)
 {
 	struct ipmi_packet p = PACKET(V15(16), 0x81, 0x1c, 0x63, 0x20, 0, 0x38, 0, 1, 0x97, 0x14, 2,
 				      0, 0, 0, 0, 0xf8);
 
-	(void)state;
 	assert_int_equal(p.kind, IPMI_PACKET_V15);
 	assert_int_equal(p.stage, IPMI_STAGE_CAPS);
 	assert_int_equal(p.status, 0);
 	assert_int_equal(p.authenticated, 0);
 }
 
-static void test_login_v15(void **state)
+static void test_login_v15(void **)
 {
 	struct ipmi_packet p;
 
-	(void)state;
 	/* Get Session Challenge: unknown user */
 	p = PACKET(V15(8), 0x81, 0x1c, 0x63, 0x20, 0, 0x39, 0x81, 0);
 	assert_int_equal(p.stage, IPMI_STAGE_CHALLENGE);
@@ -121,11 +119,10 @@ static const uint8_t open_ok[] = {
 	0,
 };
 
-static void test_open_session(void **state)
+static void test_open_session(void **)
 {
 	struct ipmi_packet p = packet_of(open_ok, sizeof open_ok);
 
-	(void)state;
 	assert_int_equal(p.kind, IPMI_PACKET_V20);
 	assert_int_equal(p.stage, IPMI_STAGE_OPEN);
 	assert_int_equal(p.status, 0);
@@ -146,11 +143,10 @@ static void test_open_session(void **state)
 	assert_int_equal(p.bmc_session, 0);
 }
 
-static void test_rakp(void **state)
+static void test_rakp(void **)
 {
 	struct ipmi_packet p;
 
-	(void)state;
 	p = PACKET(V20(0x13, 0, 8), 2, 0x0d, 0, 0, 1, 0, 0, 0);
 	assert_int_equal(p.stage, IPMI_STAGE_RAKP2);
 	assert_int_equal(p.status, 0x0d);
@@ -170,11 +166,10 @@ static void test_rakp(void **state)
 	assert_int_equal(p.kind, IPMI_PACKET_FOREIGN);
 }
 
-static void test_session_v20(void **state)
+static void test_session_v20(void **)
 {
 	struct ipmi_packet p = PACKET(V20(0xc0, 1, 4), 1, 2, 3, 4, 0xff, 0xff, 2, 7);
 
-	(void)state;
 	assert_int_equal(p.kind, IPMI_PACKET_V20);
 	assert_int_equal(p.stage, IPMI_STAGE_SESSION);
 	assert_int_equal(p.authenticated, 1);
@@ -188,13 +183,12 @@ static void test_session_v20(void **state)
 }
 
 /* Every datagram, cut off anywhere, is foreign and reads as nothing at all. */
-static void test_cut_anywhere(void **state)
+static void test_cut_anywhere(void **)
 {
 	static const struct ipmi_packet nothing;
 	static const uint8_t caps[] = { V15(16), 0x81, 0x1c, 0x63, 0x20, 0, 0x38, 0,   1,
 					0x97,	 0x14, 2,    0,	   0,	 0, 0,	  0xf8 };
 
-	(void)state;
 	for (size_t bytes = 0; bytes < sizeof open_ok; bytes++) {
 		struct ipmi_packet p = packet_of(open_ok, bytes);
 
@@ -207,9 +201,8 @@ static void test_cut_anywhere(void **state)
 	}
 }
 
-static void test_foreign(void **state)
+static void test_foreign(void **)
 {
-	(void)state;
 	/* another RMCP version; an ASF pong (class 06h); an unknown payload outside a session */
 	assert_int_equal(PACKET(5, 0, 0xff, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 8, 0x81, 0x1c, 0x63, 0x20,
 				0, 0x38, 0, 0)
@@ -222,7 +215,7 @@ static void test_foreign(void **state)
 	assert_int_equal(PACKET(V20(0x01, 0, 4), 1, 2, 3, 4).kind, IPMI_PACKET_FOREIGN);
 }
 
-static void test_ping(void **state)
+static void test_ping(void **)
 {
 	/* as ipmitool sends it, but for the number of the request */
 	static const uint8_t expected[IPMI_PING_BYTES] = {
@@ -230,13 +223,12 @@ static void test_ping(void **state)
 	};
 	uint8_t data[IPMI_PING_BYTES];
 
-	(void)state;
 	assert_int_equal(ipmi_ping_write(data, 4), IPMI_PING_BYTES);
 	assert_memory_equal(data, expected, sizeof expected);
 }
 
 /* Section 22.15.2, whole, and which of it the library has. */
-static void test_suites(void **state)
+static void test_suites(void **)
 {
 	static const struct {
 		uint8_t auth, integrity, confidentiality;
@@ -248,7 +240,6 @@ static void test_suites(void **state)
 		{ 3, 0, 0, 0 }, { 3, 4, 0, 0 }, { 3, 4, 1, 0 }, { 3, 4, 2, 0 }, { 3, 4, 3, 0 },
 	};
 
-	(void)state;
 	for (int i = 0; i < (int)(sizeof table / sizeof table[0]); i++) {
 		const struct ipmi_suite *suite = ipmi_suite_find(i);
 
@@ -265,12 +256,11 @@ static void test_suites(void **state)
 	assert_non_null(strstr(ipmi_suite_objection(ipmi_suite_find(17)), "SHA-256"));
 }
 
-static void test_key(void **state)
+static void test_key(void **)
 {
 	static const uint8_t expected[] = { 0x00, 0x1f, 0xAB, 0xcd };
 	uint8_t key[IPMI_KEY_BYTES_MAX];
 
-	(void)state;
 	assert_int_equal(ipmi_key_read("001FABcd", key), 4);
 	assert_memory_equal(key, expected, 4);
 	assert_int_equal(ipmi_key_read("0x001fabCD", key), 4);
@@ -284,11 +274,10 @@ static void test_key(void **state)
 	assert_int_equal(ipmi_key_read("12 34", key), -1);
 }
 
-static void test_chassis(void **state)
+static void test_chassis(void **)
 {
 	struct ipmi_chassis chassis;
 
-	(void)state;
 	for (unsigned byte = 0; byte < 256; byte++) {
 		const uint8_t data[] = { (uint8_t)byte, 0, 0 };
 
@@ -301,12 +290,11 @@ static void test_chassis(void **state)
 	}
 }
 
-static void test_session_info(void **state)
+static void test_session_info(void **)
 {
 	static const uint8_t data[] = { 2, 63, 1, 2, 0xf3, 1 };
 	static const uint8_t none[] = { 0, 63, 1, 2, 3 };
 
-	(void)state;
 	assert_int_equal(ipmi_session_privilege(data, sizeof data), 3);
 	assert_int_equal(ipmi_session_privilege(data, 4), -1);
 	assert_int_equal(ipmi_session_privilege(none, sizeof none), -1);

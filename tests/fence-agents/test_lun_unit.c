@@ -152,15 +152,12 @@ int pr_client_out(struct pr_client *client, const struct pr_out *out,
 	return 0;
 }
 
-void pr_client_set_timeout(struct pr_client *client, int64_t timeout_ms)
+void pr_client_set_timeout(struct pr_client *, int64_t)
 {
-	(void)client;
-	(void)timeout_ms;
 }
 
-int pr_client_login(struct pr_client *client, struct err *err)
+int pr_client_login(struct pr_client *client, struct err *)
 {
-	(void)err;
 	turn_begin(client->node);
 	pr_model_login(&model, client->nexus);
 	turn_end();
@@ -355,29 +352,26 @@ static void races_run(const struct pr_model_limits *limits, unsigned loss_percen
 	assert_true(wins[0] > RUNS / 10 && wins[1] > RUNS / 10);
 }
 
-static void as_the_standard_says(void **state)
+static void as_the_standard_says(void **)
 {
 	static const struct pr_model_limits limits;
 
-	(void)state;
 	races_run(&limits, 0);
 }
 
-static void as_tgt_does(void **state)
+static void as_tgt_does(void **)
 {
 	struct pr_model_limits limits = { 0 };
 
-	(void)state;
 	pr_model_limits_tgt(&limits);
 	assert_true(limits.session_registers);
 	races_run(&limits, 0);
 }
 
-static void with_lost_answers(void **state)
+static void with_lost_answers(void **)
 {
 	struct pr_model_limits limits = { 0 };
 
-	(void)state;
 	races_run(&limits, 8);
 	pr_model_limits_tgt(&limits);
 	races_run(&limits, 8);
@@ -446,9 +440,8 @@ static void joins(unsigned loss_percent)
 	assert_true(joined > RUNS / 10 && lost > 0);
 }
 
-static void a_join_and_an_off(void **state)
+static void a_join_and_an_off(void **)
 {
-	(void)state;
 	joins(0);
 	joins(8);
 }
@@ -490,20 +483,18 @@ static void late_paths(unsigned loss_percent)
 	assert_true(ok > RUNS / 100 && lost > RUNS / 10);
 }
 
-static void a_late_path_and_an_off(void **state)
+static void a_late_path_and_an_off(void **)
 {
-	(void)state;
 	late_paths(0);
 	late_paths(8);
 }
 
 /* Where the off is over before the late path is taken in, that registers nothing, not for a moment. */
-static void late_path_after_an_off(void **state)
+static void late_path_after_an_off(void **)
 {
 	static const struct pr_model_limits limits;
 	size_t entries;
 
-	(void)state;
 	world_begin(&limits);
 	node_join(&nodes[0]);
 	node_join(&nodes[1]);
@@ -527,11 +518,10 @@ static void other_node_off(void)
 }
 
 /* The gap that no command closes: the off falls between the question and the REGISTER. It is noticed. */
-static void late_path_across_an_off(void **state)
+static void late_path_across_an_off(void **)
 {
 	static const struct pr_model_limits limits;
 
-	(void)state;
 	world_begin(&limits);
 	node_join(&nodes[0]);
 	node_join(&nodes[1]);

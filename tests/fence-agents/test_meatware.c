@@ -66,34 +66,32 @@ static size_t answer_text(const struct meat_answer *answer, char out[MEAT_FILE_M
 	return (size_t)length;
 }
 
-static void test_round_trip(void **state)
+static void test_round_trip(void **)
 {
 	char text[MEAT_FILE_MAX];
 	struct meat_request request;
 	struct meat_answer answer;
 	const char *why;
 
-	(void)state;
 	assert_int_equal(meat_request_decode(&request, text, request_text(&asked, text), &why), 0);
 	assert_memory_equal(&request, &asked, sizeof asked);
 	assert_int_equal(meat_answer_decode(&answer, text, answer_text(&answered, text), &why), 0);
 	assert_memory_equal(&answer, &answered, sizeof answered);
 }
 
-static void test_never_expires(void **state)
+static void test_never_expires(void **)
 {
 	struct meat_request request = asked, back;
 	char text[MEAT_FILE_MAX];
 	const char *why;
 
-	(void)state;
 	request.expires = MONO_NEVER;
 	assert_int_equal(meat_request_decode(&back, text, request_text(&request, text), &why), 0);
 	assert_true(mono_is_never(back.expires));
 }
 
 /* Wherever a crash tears the file, it is no request and no answer. */
-static void test_every_truncation(void **state)
+static void test_every_truncation(void **)
 {
 	char text[MEAT_FILE_MAX];
 	struct meat_request request;
@@ -101,7 +99,6 @@ static void test_every_truncation(void **state)
 	const char *why;
 	size_t size = request_text(&asked, text);
 
-	(void)state;
 	/* The last newline adds nothing. */
 	for (size_t i = 0; i + 1 < size; i++) {
 		assert_int_equal(meat_request_decode(&request, text, i, &why), RC_PROTOCOL);
@@ -117,7 +114,7 @@ static void test_every_truncation(void **state)
 }
 
 /* Each line with one thing wrong. `from` stands in a good request. */
-static void test_damaged(void **state)
+static void test_damaged(void **)
 {
 	static const struct {
 		const char *from, *to;
@@ -152,7 +149,6 @@ static void test_damaged(void **state)
 	const char *why;
 	size_t size = request_text(&asked, text);
 
-	(void)state;
 	text[size] = '\0';
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		const char *at = strstr(text, cases[i].from);
@@ -166,13 +162,12 @@ static void test_damaged(void **state)
 	}
 }
 
-static void test_encode_refuses(void **state)
+static void test_encode_refuses(void **)
 {
 	struct meat_request request = asked;
 	struct meat_answer answer = answered;
 	char text[MEAT_FILE_MAX];
 
-	(void)state;
 	assert_int_equal(meat_request_encode(&asked, text, 100), -1);
 	request.want = POWER_PENDING;
 	assert_int_equal(meat_request_encode(&request, text, sizeof text), -1);
@@ -193,13 +188,12 @@ static void test_encode_refuses(void **state)
 }
 
 /* The longest texts, all of quotes, still fit. */
-static void test_longest(void **state)
+static void test_longest(void **)
 {
 	struct meat_request request = asked, back;
 	char text[MEAT_FILE_MAX];
 	const char *why;
 
-	(void)state;
 	memset(request.target, 'x', MEAT_TARGET_MAX);
 	memset(request.task, '"', sizeof request.task - 1);
 	memset(request.reason, '"', sizeof request.reason - 1);
@@ -209,14 +203,13 @@ static void test_longest(void **state)
 	assert_memory_equal(&back, &request, sizeof back);
 }
 
-static void test_target_names(void **state)
+static void test_target_names(void **)
 {
 	static const char *const good[] = { "n", "node1", "db-7.example.org", "a_b", "-" };
 	static const char *const bad[] = { "",	  "a b", "a,b",	     "node1 ", "a/b",
 					   "a\n", "a;b", "\xc3\xa9", "a\"b" };
 	char name[MEAT_TARGET_MAX + 2];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof good / sizeof good[0]; i++)
 		assert_true(meat_target_ok(good[i]));
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
@@ -227,11 +220,10 @@ static void test_target_names(void **state)
 	assert_true(meat_target_ok(name + 1));
 }
 
-static void test_standing(void **state)
+static void test_standing(void **)
 {
 	const char *boot = asked.boot_id;
 
-	(void)state;
 	assert_int_equal(meat_standing_of(&asked, boot, 1, S(699)), MEAT_WAITING);
 	assert_int_equal(meat_standing_of(&asked, boot, 1, S(700)), MEAT_EXPIRED);
 	assert_int_equal(meat_standing_of(&asked, boot, 0, S(101)), MEAT_ASKER_GONE);
@@ -243,12 +235,11 @@ static void test_standing(void **state)
 	assert_string_equal(meat_standing_word(MEAT_ASKER_GONE), "asker-gone");
 }
 
-static void test_match(void **state)
+static void test_match(void **)
 {
 	struct meat_answer answer = answered;
 	struct meat_request request = asked;
 
-	(void)state;
 	assert_int_equal(meat_answer_match(&asked, &answered, S(161)), MEAT_VERDICT_DONE);
 	answer.verdict = MEAT_VERDICT_REFUSED;
 	assert_int_equal(meat_answer_match(&asked, &answer, S(161)), MEAT_VERDICT_REFUSED);

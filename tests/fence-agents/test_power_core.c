@@ -202,9 +202,8 @@ static void expect(struct run *run, enum power_op op, size_t plugs, const char *
 	assert_string_equal(run->trace, trace);
 }
 
-static void test_words_of_devices_are_states(void **state)
+static void test_words_of_devices_are_states(void **)
 {
-	(void)state;
 	assert_int_equal(power_from_word("on"), POWER_ON);
 	assert_int_equal(power_from_word("ON"), POWER_ON);
 	assert_int_equal(power_from_word("Off"), POWER_OFF);
@@ -217,67 +216,60 @@ static void test_words_of_devices_are_states(void **state)
 
 /* ---- golden traces ---- */
 
-static void test_status_reads_once(void **state)
+static void test_status_reads_once(void **)
 {
 	struct run run = run_new(POWER_OFF, POWER_ON);
 
-	(void)state;
 	expect(&run, POWER_OP_STATUS, 1, "0 read 0 off\n0 ok off proven\n");
 }
 
-static void test_status_of_two_is_partial(void **state)
+static void test_status_of_two_is_partial(void **)
 {
 	struct run run = run_new(POWER_OFF, POWER_ON);
 
-	(void)state;
 	expect(&run, POWER_OP_STATUS, 2, "0 read 0 off\n0 read 1 on\n0 ok partial proven\n");
 }
 
-static void test_status_unknown_proves_nothing(void **state)
+static void test_status_unknown_proves_nothing(void **)
 {
 	struct run run = run_new(POWER_UNKNOWN, POWER_ON);
 
-	(void)state;
 	expect(&run, POWER_OP_STATUS, 1, "0 read 0 unknown\n0 ok unknown none\n");
 }
 
-static void test_off_reads_back(void **state)
+static void test_off_reads_back(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.lag_ms = 100;
 	expect(&run, POWER_OP_OFF, 1,
 	       "0 read 0 on\n0 set 0 off ok\n0 read 0 on\n50 read 0 on\n125 read 0 off\n"
 	       "125 ok off proven off-proven\n");
 }
 
-static void test_off_is_seen_soon(void **state)
+static void test_off_is_seen_soon(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 	struct power_core_config config = config_for(POWER_OP_OFF, 1);
 
-	(void)state;
 	config.power_timeout_ms = 5000;
 	run.device.lag_ms = 1050;
 	run_op(&run, &config);
 	assert_non_null(strstr(run.trace, "\n1103 ok off"));
 }
 
-static void test_off_commands_a_plug_that_is_off(void **state)
+static void test_off_commands_a_plug_that_is_off(void **)
 {
 	struct run run = run_new(POWER_OFF, POWER_ON);
 
-	(void)state;
 	expect(&run, POWER_OP_OFF, 1,
 	       "0 read 0 off\n0 set 0 off ok\n0 read 0 off\n0 ok off proven off-proven\n");
 }
 
-static void test_lying_device_is_never_off(void **state)
+static void test_lying_device_is_never_off(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.lies = 1;
 	expect(&run, POWER_OP_OFF, 1,
 	       "0 read 0 on\n0 set 0 off ok\n0 read 0 on\n50 read 0 on\n125 read 0 on\n"
@@ -285,11 +277,10 @@ static void test_lying_device_is_never_off(void **state)
 	       "278 read 0 on\n300 read 0 on\n300 state on none\n");
 }
 
-static void test_one_of_two_off_is_partial(void **state)
+static void test_one_of_two_off_is_partial(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.stuck_plug = 1;
 	run.device.op_ms = 100;
 	expect(&run, POWER_OP_OFF, 2,
@@ -299,11 +290,10 @@ static void test_one_of_two_off_is_partial(void **state)
 	assert_int_equal(run.core.failed_plug, 1);
 }
 
-static void test_all_off_before_any_on(void **state)
+static void test_all_off_before_any_on(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.lag_ms = 40;
 	expect(&run, POWER_OP_REBOOT, 2,
 	       "0 read 0 on\n0 read 1 on\n0 set 0 off ok\n0 set 1 off ok\n"
@@ -322,33 +312,30 @@ static void reboot(struct run *run, enum power_op op, size_t plugs, const char *
 	assert_string_equal(run->trace, trace);
 }
 
-static void test_reboot_keeps_the_power_off(void **state)
+static void test_reboot_keeps_the_power_off(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	reboot(&run, POWER_OP_REBOOT, 1,
 	       "0 read 0 on\n0 set 0 off ok\n0 read 0 off\n4000 read 0 off\n4000 set 0 on ok\n"
 	       "4000 read 0 on\n4000 ok on proven off-proven on-proven\n");
 }
 
 /* Off is as fast as ever, and on waits for nothing. */
-static void test_only_a_reboot_waits(void **state)
+static void test_only_a_reboot_waits(void **)
 {
 	struct run off = run_new(POWER_ON, POWER_ON), on = run_new(POWER_OFF, POWER_ON);
 
-	(void)state;
 	reboot(&off, POWER_OP_OFF, 1,
 	       "0 read 0 on\n0 set 0 off ok\n0 read 0 off\n0 ok off proven off-proven\n");
 	reboot(&on, POWER_OP_ON, 1,
 	       "0 read 0 off\n0 set 0 on ok\n0 read 0 on\n0 ok on proven on-proven\n");
 }
 
-static void test_time_off_begins_when_all_are_off(void **state)
+static void test_time_off_begins_when_all_are_off(void **)
 {
 	struct run run = run_new(POWER_OFF, POWER_ON);
 
-	(void)state;
 	run.device.op_ms = 50;
 	reboot(&run, POWER_OP_REBOOT, 2,
 	       "50 read 0 off\n100 read 1 on\n150 set 0 off ok\n200 set 1 off ok\n"
@@ -357,11 +344,10 @@ static void test_time_off_begins_when_all_are_off(void **state)
 	       "4600 ok on proven off-proven on-proven\n");
 }
 
-static void test_switched_on_meanwhile_is_switched_off_again(void **state)
+static void test_switched_on_meanwhile_is_switched_off_again(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.meddled_ms = 1500;
 	run.device.meddles = 1;
 	reboot(&run, POWER_OP_REBOOT, 1,
@@ -370,11 +356,10 @@ static void test_switched_on_meanwhile_is_switched_off_again(void **state)
 	       "8000 ok on proven off-proven on-proven\n");
 }
 
-static void test_switched_on_again_and_again_is_no_proof(void **state)
+static void test_switched_on_again_and_again_is_no_proof(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.meddled_ms = 3000;
 	run.device.meddles = 2;
 	reboot(&run, POWER_OP_REBOOT, 1,
@@ -383,11 +368,10 @@ static void test_switched_on_again_and_again_is_no_proof(void **state)
 	assert_int_equal(run.core.failed_phase, POWER_PHASE_HOLD);
 }
 
-static void test_lost_answer_at_the_end_of_the_time_off_is_asked_again(void **state)
+static void test_lost_answer_at_the_end_of_the_time_off_is_asked_again(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.script[3] = RC_TIMEOUT;
 	reboot(&run, POWER_OP_REBOOT, 1,
 	       "0 read 0 on\n0 set 0 off ok\n0 read 0 off\n4000 read 0 timeout\n4050 read 0 off\n"
@@ -395,42 +379,38 @@ static void test_lost_answer_at_the_end_of_the_time_off_is_asked_again(void **st
 }
 
 /* What does not fit is not begun: it stays off, and that is known at once. */
-static void test_no_time_for_the_time_off(void **state)
+static void test_no_time_for_the_time_off(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 	struct power_core_config config = config_for(POWER_OP_REBOOT, 1);
 
-	(void)state;
 	config.off_ms = 10000;
 	run_op(&run, &config);
 	assert_string_equal(run.trace, "0 read 0 on\n0 set 0 off ok\n0 read 0 off\n"
 				       "0 timeout off none off-proven\n");
 }
 
-static void test_missing_plug_switches_nothing(void **state)
+static void test_missing_plug_switches_nothing(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.script[1] = RC_NO_SUCH_PLUG;
 	expect(&run, POWER_OP_OFF, 2,
 	       "0 read 0 on\n0 read 1 no-such-plug\n0 no-such-plug unknown none\n");
 }
 
-static void test_refused_login_is_not_repeated(void **state)
+static void test_refused_login_is_not_repeated(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.script[0] = RC_AUTH;
 	expect(&run, POWER_OP_OFF, 1, "0 read 0 auth\n0 auth unknown none\n");
 }
 
-static void test_busy_is_repeated(void **state)
+static void test_busy_is_repeated(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.script[0] = RC_BUSY;
 	run.device.script[2] = RC_BUSY;
 	expect(&run, POWER_OP_OFF, 1,
@@ -438,11 +418,10 @@ static void test_busy_is_repeated(void **state)
 	       "100 read 0 off\n100 ok off proven off-proven\n");
 }
 
-static void test_unreachable_ends_after_its_time(void **state)
+static void test_unreachable_ends_after_its_time(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.op_ms = 90;
 	for (int i = 0; i < SCRIPT_MAX; i++)
 		run.device.script[i] = RC_UNREACHABLE;
@@ -450,11 +429,10 @@ static void test_unreachable_ends_after_its_time(void **state)
 	       "90 read 0 unreachable\n230 read 0 unreachable\n230 unreachable unknown none\n");
 }
 
-static void test_errors_end_after_their_time_for_each_plug(void **state)
+static void test_errors_end_after_their_time_for_each_plug(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.op_ms = 120;
 	for (int i = 1; i < SCRIPT_MAX; i++)
 		run.device.script[i] = RC_PROTOCOL;
@@ -463,11 +441,10 @@ static void test_errors_end_after_their_time_for_each_plug(void **state)
 	       "410 protocol unknown none\n");
 }
 
-static void test_refused_command_is_read_once_more(void **state)
+static void test_refused_command_is_read_once_more(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.script[3] = RC_PRIVILEGE;
 	expect(&run, POWER_OP_OFF, 2,
 	       "0 read 0 on\n0 read 1 on\n0 set 0 off ok\n0 set 1 off privilege\n"
@@ -475,31 +452,28 @@ static void test_refused_command_is_read_once_more(void **state)
 	assert_int_equal(run.core.failed_plug, 1);
 }
 
-static void test_refused_command_is_no_proof_even_if_off(void **state)
+static void test_refused_command_is_no_proof_even_if_off(void **)
 {
 	struct run run = run_new(POWER_OFF, POWER_ON);
 
-	(void)state;
 	run.device.script[1] = RC_PRIVILEGE;
 	expect(&run, POWER_OP_OFF, 1,
 	       "0 read 0 off\n0 set 0 off privilege\n0 read 0 off\n0 privilege off none\n");
 }
 
-static void test_state_code_counts_with_read_back(void **state)
+static void test_state_code_counts_with_read_back(void **)
 {
 	struct run run = run_new(POWER_OFF, POWER_ON);
 
-	(void)state;
 	run.device.script[1] = RC_STATE;
 	expect(&run, POWER_OP_OFF, 1,
 	       "0 read 0 off\n0 set 0 off state\n0 read 0 off\n0 ok off proven off-proven\n");
 }
 
-static void test_silence_after_the_command_is_unknown(void **state)
+static void test_silence_after_the_command_is_unknown(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	for (int i = 2; i < SCRIPT_MAX; i++)
 		run.device.script[i] = RC_TIMEOUT;
 	run.device.op_ms = 120;
@@ -508,23 +482,21 @@ static void test_silence_after_the_command_is_unknown(void **state)
 	       "660 read 0 timeout\n660 timeout unknown none\n");
 }
 
-static void test_on_failure_keeps_the_off(void **state)
+static void test_on_failure_keeps_the_off(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.script[3] = RC_UNSUPPORTED;
 	expect(&run, POWER_OP_REBOOT, 1,
 	       "0 read 0 on\n0 set 0 off ok\n0 read 0 off\n0 set 0 on unsupported\n0 read 0 off\n"
 	       "0 unsupported off none off-proven\n");
 }
 
-static void test_retry_on_sends_again(void **state)
+static void test_retry_on_sends_again(void **)
 {
 	struct run run = run_new(POWER_OFF, POWER_ON);
 	struct power_core_config config = config_for(POWER_OP_ON, 1);
 
-	(void)state;
 	run.device.lies = 1;
 	run.device.op_ms = 200;
 	config.on_tries = 2;
@@ -535,23 +507,21 @@ static void test_retry_on_sends_again(void **state)
 			    "1500 state off none\n");
 }
 
-static void test_power_wait_comes_before_the_read(void **state)
+static void test_power_wait_comes_before_the_read(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 	struct power_core_config config = config_for(POWER_OP_OFF, 1);
 
-	(void)state;
 	config.power_wait_ms = 2000;
 	run_op(&run, &config);
 	assert_string_equal(run.trace, "0 read 0 on\n0 set 0 off ok\n2000 read 0 off\n"
 				       "2000 ok off proven off-proven\n");
 }
 
-static void test_cycle_seen_off_is_proven(void **state)
+static void test_cycle_seen_off_is_proven(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.cycle_off_ms = 100;
 	expect(&run, POWER_OP_CYCLE, 1,
 	       "0 read 0 on\n0 cycle 0 ok\n0 read 0 off\n50 read 0 off\n125 read 0 on\n"
@@ -559,11 +529,10 @@ static void test_cycle_seen_off_is_proven(void **state)
 }
 
 /* A supply bridges it: that it was off for a moment proves nothing of the machine. */
-static void test_cycle_that_is_short_is_accepted_only(void **state)
+static void test_cycle_that_is_short_is_accepted_only(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.cycle_off_ms = 100;
 	reboot(&run, POWER_OP_CYCLE, 1,
 	       "0 read 0 on\n0 cycle 0 ok\n0 read 0 off\n50 read 0 off\n125 read 0 on\n"
@@ -571,11 +540,10 @@ static void test_cycle_that_is_short_is_accepted_only(void **state)
 	assert_int_equal(run.core.off_seen_ms, 50);
 }
 
-static void test_cycle_that_does_not_end_is_ended(void **state)
+static void test_cycle_that_does_not_end_is_ended(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.cycle_off_ms = 30000;
 	run.device.op_ms = 100;
 	reboot(&run, POWER_OP_CYCLE, 1,
@@ -584,11 +552,10 @@ static void test_cycle_that_does_not_end_is_ended(void **state)
 	       "4600 ok on proven off-proven on-proven\n");
 }
 
-static void test_cycle_not_seen_fails(void **state)
+static void test_cycle_not_seen_fails(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.lies = 1;
 	run.device.op_ms = 200;
 	expect(&run, POWER_OP_CYCLE, 1,
@@ -596,32 +563,29 @@ static void test_cycle_not_seen_fails(void **state)
 	       "850 state on none\n");
 }
 
-static void test_cycle_of_an_off_plug_turns_it_on(void **state)
+static void test_cycle_of_an_off_plug_turns_it_on(void **)
 {
 	struct run run = run_new(POWER_OFF, POWER_ON);
 
-	(void)state;
 	expect(&run, POWER_OP_CYCLE, 1,
 	       "0 read 0 off\n0 set 0 off ok\n0 read 0 off\n0 set 0 on ok\n0 read 0 on\n"
 	       "0 ok on proven off-proven on-proven\n");
 }
 
-static void test_cycle_refused_for_its_state_turns_on(void **state)
+static void test_cycle_refused_for_its_state_turns_on(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.script[1] = RC_STATE;
 	expect(&run, POWER_OP_CYCLE, 1,
 	       "0 read 0 on\n0 cycle 0 state\n0 set 0 off ok\n0 read 0 off\n0 set 0 on ok\n"
 	       "0 read 0 on\n0 ok on proven off-proven on-proven\n");
 }
 
-static void test_cycle_lost_answer_is_not_repeated(void **state)
+static void test_cycle_lost_answer_is_not_repeated(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 
-	(void)state;
 	run.device.script[1] = RC_TIMEOUT;
 	run.device.op_ms = 200;
 	expect(&run, POWER_OP_CYCLE, 1,
@@ -629,12 +593,11 @@ static void test_cycle_lost_answer_is_not_repeated(void **state)
 	       "850 timeout on none\n");
 }
 
-static void test_deadline_ends_it(void **state)
+static void test_deadline_ends_it(void **)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
 	struct power_core_config config = config_for(POWER_OP_OFF, 1);
 
-	(void)state;
 	run.device.lies = 1;
 	config.power_timeout_ms = INT64_MAX;
 	config.deadline = at_ms(100);
@@ -691,11 +654,10 @@ static void oracle_check(struct run *run, const struct power_core_config *config
 	assert_true(run->now_ms <= 2000 + run->device.op_ms);
 }
 
-static void test_random_devices_never_fool_it(void **state)
+static void test_random_devices_never_fool_it(void **)
 {
 	unsigned proven = 0;
 
-	(void)state;
 	random_seed(1);
 	for (uint32_t n = 1; n <= 20000; n++) {
 		struct run run = run_new(POWER_ON, POWER_ON);

@@ -44,9 +44,8 @@ static void refuse(const char *text, unsigned line, unsigned column, const char 
 	assert_non_null(fault.expected);
 }
 
-static void reads_a_profile(void **state)
+static void reads_a_profile(void **)
 {
-	(void)state;
 	assert_int_equal(parse(HEAD "MATCH 1.3.6.1.4.1.9 1.3.6.1.4.1.10\nCOMMUNITY open\n" BODY),
 			 0);
 	assert_string_equal(profile.name, "acme");
@@ -59,9 +58,8 @@ static void reads_a_profile(void **state)
 	assert_false(profile.verbs[PROFILE_CYCLE].where.is_set);
 }
 
-static void complains_where_it_is(void **state)
+static void complains_where_it_is(void **)
 {
-	(void)state;
 	refuse("STATU 1\n", 1, 1, "STATU", "is no setting of a profile");
 	assert_string_equal(fault.expected, "STATUS");
 	refuse("CLASS pdo\n", 1, 7, "pdo", "is no class");
@@ -86,9 +84,8 @@ static void complains_where_it_is(void **state)
 	refuse("PROFILE Acme\n", 1, 9, "Acme", "is no name of a profile");
 }
 
-static void refuses_what_is_incomplete(void **state)
+static void refuses_what_is_incomplete(void **)
 {
-	(void)state;
 	assert_int_equal(parse(""), RC_CONFIG);
 	assert_string_equal(fault.word, "PROFILE");
 	assert_int_equal(parse(HEAD "INDEX outlet\nSTATUS 1.3.6.{outlet}\nSTATUS_ON 1\n"),
@@ -168,14 +165,13 @@ static void both_ways(const char *template, const char *expected)
 	assert_memory_equal(&back, &index, sizeof back);
 }
 
-static void templates_fill_and_match(void **state)
+static void templates_fill_and_match(void **)
 {
 	const struct oid base = oid_make("1.3.9");
 	struct oid_index index = { { 0, 0 } };
 	struct oid_template tmpl;
 	struct oid oid;
 
-	(void)state;
 	both_ways("1.3.6.{unit}.{outlet}", "1.3.6.2.7");
 	both_ways(".1.3.6.{unit}.5.{outlet+1}.0", "1.3.6.2.5.8.0");
 	both_ways("1.3.6.{outlet-1}.{unit+21}", "1.3.6.6.23");
@@ -193,14 +189,13 @@ static void templates_fill_and_match(void **state)
 	assert_int_equal(oid.count, 3);
 }
 
-static void oids_are_read_strictly(void **state)
+static void oids_are_read_strictly(void **)
 {
 	static const char *const wrong[] = {
 		"", "1", "1.", "1..3", "1.3.", "1.4294967296", "1.-3", "1.3 ", "..1.3", "a.b"
 	};
 	struct oid oid;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
 		assert_int_equal(oid_read(wrong[i], strlen(wrong[i]), &oid), RC_CONFIG);
 	assert_true(oid_make(".1.3.4294967295").ids[2] == UINT32_MAX);
@@ -223,9 +218,8 @@ static void plug(const char *text, int64_t unit, int rc, uint32_t first, uint32_
 	assert_string_equal(out, written);
 }
 
-static void plugs_have_one_name(void **state)
+static void plugs_have_one_name(void **)
 {
-	(void)state;
 	assert_int_equal(parse(HEAD "INDEX unit=1 outlet\nSTATUS 1.3.{unit}.{outlet}\n"
 				    "STATUS_ON 1\nSTATUS_OFF 2\n" COMMANDS),
 			 0);
@@ -269,11 +263,10 @@ static void expect_state(const struct profile_reading *reading, int rc, enum pow
 	assert_int_equal(got, wanted);
 }
 
-static void only_off_is_off(void **state)
+static void only_off_is_off(void **)
 {
 	struct profile_reading reading = { .has_status = 1 };
 
-	(void)state;
 	assert_int_equal(parse(HEAD BODY "STATUS_PENDING 3 4\nSTATUS_UNKNOWN 5\nSTATUS_ABSENT 0\n"
 					 "STATUS_FIXED -1\nPENDING 1.3.5.{outlet}\nPENDING_YES 1\n"
 					 "PENDING_NO 2\n"
@@ -316,7 +309,7 @@ static void only_off_is_off(void **state)
 	expect_state(&reading, RC_NO_SUCH_PLUG, POWER_UNKNOWN);
 }
 
-static void a_mute_witness_proves_nothing(void **state)
+static void a_mute_witness_proves_nothing(void **)
 {
 	static const struct profile_value mute[] = {
 		{ 0, 0, 0 }, /* no such object: noSuchName, or an exception */
@@ -325,7 +318,6 @@ static void a_mute_witness_proves_nothing(void **state)
 	};
 	struct profile_reading reading = { .has_status = 1, .present = value_of(1) };
 
-	(void)state;
 	assert_int_equal(parse(HEAD BODY "PENDING 1.3.5.{outlet}\nPENDING_YES 1\nPENDING_NO 2\n"
 					 "PRESENT 1.3.7.{outlet}\nPRESENT_NO 0\n"
 					 "SWITCHABLE 1.3.8.{outlet}\nSWITCHABLE_YES 1\n"),
@@ -355,11 +347,10 @@ static void a_mute_witness_proves_nothing(void **state)
 	expect_state(&reading, RC_UNSUPPORTED, POWER_UNKNOWN);
 }
 
-static void both_must_agree(void **state)
+static void both_must_agree(void **)
 {
 	struct profile_reading reading = { .has_status = 1 };
 
-	(void)state;
 	assert_int_equal(parse(HEAD BODY "PENDING 1.3.5.{outlet}\nPENDING_YES 8\n"
 					 "PENDING_NO_ON 1 3\nPENDING_NO_OFF 0 2\n"),
 			 0);
@@ -374,12 +365,11 @@ static void both_must_agree(void **state)
 	expect_state(&reading, 0, POWER_PENDING);
 }
 
-static void fits_the_longest_id(void **state)
+static void fits_the_longest_id(void **)
 {
 	const struct oid id = oid_make("1.3.6.1.4.1.318.1.3.4.5");
 	size_t plain;
 
-	(void)state;
 	assert_int_equal(parse(HEAD BODY), 0);
 	assert_int_equal(profile_match(&profile, &id, NULL), 0);
 	assert_int_equal(parse(HEAD "MATCH 1.3.6.1.4.1.318 1.3.6.1.4.1.318.1.3.5\n" BODY), 0);
@@ -393,11 +383,10 @@ static void fits_the_longest_id(void **state)
 	assert_true(profile_match(&profile, &id, "APC Rack PDU") > plain);
 }
 
-static void numbers_are_whole(void **state)
+static void numbers_are_whole(void **)
 {
 	int64_t number = 7;
 
-	(void)state;
 	assert_true(profile_number(" -12 ", 5, &number));
 	assert_int_equal(number, -12);
 	assert_false(profile_number("", 0, &number));
@@ -407,12 +396,11 @@ static void numbers_are_whole(void **state)
 	assert_false(profile_number("1234567890123456789", 19, &number));
 }
 
-static void lists_change_one_field(void **state)
+static void lists_change_one_field(void **)
 {
 	char out[16];
 	size_t start, end;
 
-	(void)state;
 	assert_int_equal(profile_field_set("1,1,1", 5, 2, "0", out, sizeof out), 0);
 	assert_string_equal(out, "1,0,1");
 	assert_int_equal(profile_field_set("1,1,1", 5, 3, "0", out, sizeof out), 0);

@@ -24,9 +24,8 @@ static char list[SNMP_TEXT_MAX];
 static int rivals;	 /* another client rewrites the list that many times */
 static int refuse_after; /* writes that succeed; -1: all */
 
-static int fake_get(struct transport *t, struct snmp_var *vars, size_t count, struct err *err)
+static int fake_get(struct transport *, struct snmp_var *vars, size_t count, struct err *)
 {
-	(void)t, (void)err;
 	for (size_t i = 0; i < count; i++) {
 		vars[i].kind = SNMP_ABSENT;
 		if (*list)
@@ -35,13 +34,12 @@ static int fake_get(struct transport *t, struct snmp_var *vars, size_t count, st
 	return 0;
 }
 
-static int fake_set(struct transport *t, const struct snmp_var *var, enum transport_write how,
+static int fake_set(struct transport *, const struct snmp_var *var, enum transport_write how,
 		    struct err *err)
 {
 	char oid[OID_TEXT_MAX];
 	size_t used = strlen(written);
 
-	(void)t;
 	if (refuse_after == 0)
 		return err_set(err, RC_PRIVILEGE, NULL, "refused");
 	refuse_after -= refuse_after > 0;
@@ -58,10 +56,9 @@ static int fake_set(struct transport *t, const struct snmp_var *var, enum transp
 	return 0;
 }
 
-static int fake_next(struct transport *t, const struct oid *from, size_t count, unsigned rows,
-		     transport_take take, void *arg, struct err *err)
+static int fake_next(struct transport *, const struct oid *, size_t, unsigned, transport_take,
+		     void *, struct err *)
 {
-	(void)t, (void)from, (void)count, (void)rows, (void)take, (void)arg, (void)err;
 	return 0;
 }
 
@@ -93,18 +90,16 @@ static void expect(const char *name, const char *plug, enum profile_verb verb, c
 	assert_string_equal(written, wanted);
 }
 
-static int reset(void **state)
+static int reset(void **)
 {
-	(void)state;
 	list[0] = '\0';
 	rivals = 0;
 	refuse_after = -1;
 	return 0;
 }
 
-static void writes_value_and_index(void **state)
+static void writes_value_and_index(void **)
 {
-	(void)state;
 	expect("apc-rpdu", "3", PROFILE_OFF, "1.3.6.1.4.1.318.1.1.12.3.3.1.1.4.3=2 ");
 	expect("apc-ms-plus", "3", PROFILE_OFF, "1.3.6.1.4.1.318.1.1.6.5.1.1.5.1.1.3=3 ");
 	expect("eaton-managed", "3", PROFILE_OFF, "1.3.6.1.4.1.534.6.6.6.1.2.2.1.3.2=0 ");
@@ -118,13 +113,12 @@ static void writes_value_and_index(void **state)
 	expect("apc-ups", "3", PROFILE_OFF, "1.3.6.1.4.1.318.1.1.1.12.3.2.1.3.3=2 ");
 }
 
-static void off_is_never_the_value_of_on(void **state)
+static void off_is_never_the_value_of_on(void **)
 {
 	static const char *const names[] = { "apc-rpdu2", "apc-easy", "raritan-px2", "sentry3",
 					     "sentry4",	  "avocent",  "emerson-mpx", "wti-vmr",
 					     "eaton-g3",  "ibm-ipdu", "teltronix",   "baytech" };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		char on[sizeof written];
 
@@ -135,17 +129,15 @@ static void off_is_never_the_value_of_on(void **state)
 	}
 }
 
-static void a_cycle_is_sent_once(void **state)
+static void a_cycle_is_sent_once(void **)
 {
-	(void)state;
 	expect("apc-rpdu", "3", PROFILE_CYCLE, "1.3.6.1.4.1.318.1.1.12.3.3.1.1.4.3=3! ");
 	assert_int_equal(command("ibm-ipdu", "3", PROFILE_CYCLE), RC_UNSUPPORTED);
 	assert_string_equal(written, "");
 }
 
-static void what_comes_before_comes_before(void **state)
+static void what_comes_before_comes_before(void **)
 {
-	(void)state;
 	expect("ups-mib", "1", PROFILE_OFF, "1.3.6.1.2.1.33.1.8.1.0=1 1.3.6.1.2.1.33.1.8.2.0=0 ");
 	expect("ups-mib", "1", PROFILE_ON, "1.3.6.1.2.1.33.1.8.3.0=0 ");
 	refuse_after = 0;
@@ -153,9 +145,8 @@ static void what_comes_before_comes_before(void **state)
 	assert_string_equal(written, "");
 }
 
-static void a_list_is_written_whole(void **state)
+static void a_list_is_written_whole(void **)
 {
-	(void)state;
 	strcpy(list, "1,1,0");
 	expect("lindy", "2", PROFILE_OFF, "1.3.6.1.4.1.17420.1.2.9.1.13.0=\"1,0,0\" ");
 	assert_string_equal(list, "1,0,0");
@@ -163,9 +154,8 @@ static void a_list_is_written_whole(void **state)
 	assert_string_equal(written, "");
 }
 
-static void a_list_undone_by_others_is_written_again(void **state)
+static void a_list_undone_by_others_is_written_again(void **)
 {
-	(void)state;
 	strcpy(list, "1,1,1");
 	rivals = 1;
 	assert_int_equal(command("lindy", "2", PROFILE_OFF), 0);

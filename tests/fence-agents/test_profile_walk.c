@@ -71,9 +71,8 @@ static void load_rows(const char *name, const char *rows)
 	unlink(path);
 }
 
-static int unload(void **state)
+static int unload(void **)
 {
-	(void)state;
 	walk_close(walk);
 	walk = NULL;
 	return 0;
@@ -142,9 +141,8 @@ static void expect_no_list(int wanted)
 
 #define RPDU "1.3.6.1.4.1.318.1.1.12.3."
 
-static void apc_rows(void **state)
+static void apc_rows(void **)
 {
-	(void)state;
 	load_rows("apc-rpdu", RPDU "5.1.1.2.1|4|web1\n" RPDU "5.1.1.2.2|4|db\n" RPDU
 				   "5.1.1.4.1|2|1\n" RPDU "5.1.1.4.2|2|2\n" RPDU
 				   "5.1.1.5.1|2|2\n" RPDU "5.1.1.5.2|2|2\n" RPDU "1.3.0|2|2\n");
@@ -156,9 +154,8 @@ static void apc_rows(void **state)
 	expect_failure("web", RC_NO_SUCH_PLUG);
 }
 
-static void a_pending_command_is_no_state(void **state)
+static void a_pending_command_is_no_state(void **)
 {
-	(void)state;
 	load_rows("apc-rpdu", RPDU "5.1.1.4.1|2|2\n" RPDU "5.1.1.5.1|2|1\n");
 	expect("1", POWER_PENDING);
 	device.ignore_pending = 1;
@@ -166,9 +163,8 @@ static void a_pending_command_is_no_state(void **state)
 }
 
 /* Off beside no witness, NULL, a text, and numbers that PowerNet-MIB knows (3 unknown) or does not. */
-static void a_witness_must_speak(void **state)
+static void a_witness_must_speak(void **)
 {
-	(void)state;
 	load_rows("apc-rpdu",
 		  RPDU "5.1.1.4.1|2|2\n" RPDU "5.1.1.4.2|2|2\n" RPDU "5.1.1.4.3|2|2\n" RPDU
 		       "5.1.1.4.4|2|2\n" RPDU "5.1.1.4.5|2|2\n" RPDU "5.1.1.4.6|2|2\n" RPDU
@@ -180,17 +176,15 @@ static void a_witness_must_speak(void **state)
 	expect_list("1:unknown: 2:unknown: 3:unknown: 4:unknown: 5:unknown: 6:off:");
 }
 
-static void metered_has_no_outlets(void **state)
+static void metered_has_no_outlets(void **)
 {
-	(void)state;
 	load_rows("apc-rpdu", RPDU "1.3.0|2|0\n1.3.6.1.4.1.318.1.1.12.1.8.0|2|24\n");
 	expect_failure("1", RC_UNSUPPORTED);
 	expect_no_list(RC_UNSUPPORTED);
 }
 
-static void names_must_be_unique(void **state)
+static void names_must_be_unique(void **)
 {
-	(void)state;
 	load_rows("apc-rpdu", RPDU "5.1.1.2.1|4|node\n" RPDU "5.1.1.2.2|4|node\n" RPDU
 				   "5.1.1.4.1|2|1\n" RPDU "5.1.1.4.2|2|2\n");
 	expect_failure("node", RC_CONFIG);
@@ -201,9 +195,8 @@ static void names_must_be_unique(void **state)
 #define N96 N8 N8 N8 N8 N8 N8 N8 N8 N8 N8 N8 N8
 #define N288 N96 N96 N96
 
-static void names_are_compared_whole(void **state)
+static void names_are_compared_whole(void **)
 {
-	(void)state;
 	load_rows("apc-rpdu",
 		  RPDU "5.1.1.2.1|4|" N96 "A\n" RPDU "5.1.1.2.2|4|" N96 "B\n" RPDU
 		       "5.1.1.2.3|4x|6e6f6465e9\n" RPDU "5.1.1.2.4|4x|6e6f6465e8\n" RPDU
@@ -227,9 +220,8 @@ static void names_are_compared_whole(void **state)
 }
 
 /* A counter or a time that happens to be the value of off. */
-static void a_counter_is_no_state(void **state)
+static void a_counter_is_no_state(void **)
 {
-	(void)state;
 	load_rows("apc-rpdu",
 		  RPDU "5.1.1.4.1|65|2\n" RPDU "5.1.1.5.1|2|2\n" RPDU "5.1.1.4.2|67|2\n" RPDU
 		       "5.1.1.5.2|2|2\n" RPDU "5.1.1.4.3|66|2\n" RPDU "5.1.1.5.3|2|2\n" RPDU
@@ -240,9 +232,8 @@ static void a_counter_is_no_state(void **state)
 	expect_failure("4", RC_PROTOCOL);
 }
 
-static void shifted_index(void **state)
+static void shifted_index(void **)
 {
-	(void)state;
 	load_rows("eaton-managed", "1.3.6.1.4.1.534.6.6.6.1.2.2.1.2.0|4|first\n"
 				   "1.3.6.1.4.1.534.6.6.6.1.2.2.1.3.0|2|0\n"
 				   "1.3.6.1.4.1.534.6.6.6.1.2.2.1.3.1|2|1\n"
@@ -253,9 +244,8 @@ static void shifted_index(void **state)
 	expect_failure("4", RC_NO_SUCH_PLUG);
 }
 
-static void list_of_fields(void **state)
+static void list_of_fields(void **)
 {
-	(void)state;
 	load_rows("lindy", "1.3.6.1.4.1.17420.1.2.9.1.13.0|4|1,0,-1\n"
 			   "1.3.6.1.4.1.17420.1.2.9.1.14.2.0|4|db,0,0\n");
 	expect_list("1:on: 2:off:db");
@@ -264,9 +254,8 @@ static void list_of_fields(void **state)
 	expect_failure("4", RC_NO_SUCH_PLUG);
 }
 
-static void base_of_the_device(void **state)
+static void base_of_the_device(void **)
 {
-	(void)state;
 	load_rows("tripplite-lx", "1.3.6.1.4.1.850.1.1.1.2.1.3.1|6|1.3.6.1.4.1.850.1.1.3.4\n"
 				  "1.3.6.1.4.1.850.1.1.3.2.3.3.1.1.4.1.1|2|2\n"
 				  "1.3.6.1.4.1.850.1.1.3.4.3.3.1.1.2.1.1|4|Outlet 1\n"
@@ -275,9 +264,8 @@ static void base_of_the_device(void **state)
 	expect_list("1:off:Outlet 1");
 }
 
-static void chains_and_towers(void **state)
+static void chains_and_towers(void **)
 {
-	(void)state;
 	load_rows("sentry3", "1.3.6.1.4.1.1718.3.2.3.1.2.1.1.4|4|AA4\n"
 			     "1.3.6.1.4.1.1718.3.2.3.1.5.1.1.4|2|1\n"
 			     "1.3.6.1.4.1.1718.3.2.3.1.5.2.1.4|2|0\n"
@@ -299,9 +287,8 @@ static void chains_and_towers(void **state)
 
 #define NLOGIC "1.3.6.1.4.1.534.7.1.5."
 
-static void rows_of_absent_outlets(void **state)
+static void rows_of_absent_outlets(void **)
 {
-	(void)state;
 	load_rows("eaton-nlogic",
 		  NLOGIC "1.1.1.1.1|2|1\n" NLOGIC "1.1.1.1.2|2|0\n" NLOGIC "2.1.1.1.1|2|2\n" NLOGIC
 			 "2.1.1.1.2|2|1\n" NLOGIC "1.1.1.1.3|5|\n" NLOGIC "2.1.1.1.3|2|1\n" NLOGIC
@@ -350,9 +337,8 @@ static void off_needs_its_witness(void **state)
 	expect("1", POWER_ON);
 }
 
-static void a_value_is_a_number(void **state)
+static void a_value_is_a_number(void **)
 {
-	(void)state;
 	load_rows("apc-rpdu", RPDU "5.1.1.4.1|4|on\n" RPDU "5.1.1.4.2|4|2\n" RPDU
 				   "5.1.1.4.3|5|\n" RPDU "5.1.1.5.2|2|2\n");
 	expect_failure("1", RC_PROTOCOL);
@@ -362,7 +348,7 @@ static void a_value_is_a_number(void **state)
 
 /* ---- every profile ---- */
 
-static void profiles_are_sound(void **state)
+static void profiles_are_sound(void **)
 {
 	static const char *const names[] = {
 		"apc-easy", "apc-masterswitch", "apc-ms-plus",	"apc-rpdu",	 "apc-rpdu2",
@@ -374,7 +360,6 @@ static void profiles_are_sound(void **state)
 		"ups-mib",  "wti-mpc",		"wti-vmr",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		char path[256];
 
@@ -384,9 +369,8 @@ static void profiles_are_sound(void **state)
 	}
 }
 
-static void ignore_warning(void *arg, const char *text)
+static void ignore_warning(void *, const char *text)
 {
-	(void)arg;
 	fail_msg("%s", text);
 }
 
@@ -400,11 +384,10 @@ static void chosen(enum profile_class device_class, const char *id, const char *
 	assert_string_equal(profile.name, wanted);
 }
 
-static void the_longest_id_wins(void **state)
+static void the_longest_id_wins(void **)
 {
 	struct device_identity identity = { .has_object_id = 1 };
 
-	(void)state;
 	chosen(PROFILE_PDU, "1.3.6.1.4.1.318.1.3.4.5", "apc-rpdu");
 	chosen(PROFILE_PDU, "1.3.6.1.4.1.318.1.3.4.6", "apc-rpdu2");
 	chosen(PROFILE_PDU, "1.3.6.1.4.1.318", "apc-masterswitch");
@@ -428,99 +411,87 @@ static void the_longest_id_wins(void **state)
 
 /* ---- walks of real devices ---- */
 
-static void real_apc_ap7900(void **state)
+static void real_apc_ap7900(void **)
 {
-	(void)state;
 	load_real("apc-rpdu", "nut-apc-ap7900");
 	expect("Testing 2", POWER_ON);
 	expect("8", POWER_ON);
 	expect_failure("9", RC_NO_SUCH_PLUG);
 }
 
-static void real_apc_ap7853_metered(void **state)
+static void real_apc_ap7853_metered(void **)
 {
-	(void)state;
 	load_real("apc-rpdu", "nav-apc-ap7853-metered");
 	expect_failure("1", RC_UNSUPPORTED);
 	expect_no_list(RC_UNSUPPORTED);
 }
 
-static void real_apc_epdu_metered(void **state)
+static void real_apc_epdu_metered(void **)
 {
-	(void)state;
 	load_real("apc-easy", "nut-apc-epdu");
 	expect_failure("1", RC_UNSUPPORTED);
 	expect_no_list(RC_UNSUPPORTED);
 }
 
-static void real_raritan_px(void **state)
+static void real_raritan_px(void **)
 {
-	(void)state;
 	load_real("raritan-px", "simengine-raritan-dpxr8-15");
 	expect("Lamp", POWER_OFF);
 	expect("8", POWER_OFF);
 	expect_failure("9", RC_NO_SUCH_PLUG);
 }
 
-static void real_raritan_unswitched(void **state)
+static void real_raritan_unswitched(void **)
 {
-	(void)state;
 	load_real("raritan-px2", "nav-raritan-pxe1847-unswitched");
 	expect_failure("1", RC_UNSUPPORTED);
 	expect_no_list(RC_UNSUPPORTED);
 }
 
-static void real_eaton_nlogic(void **state)
+static void real_eaton_nlogic(void **)
 {
-	(void)state;
 	load_real("eaton-nlogic", "nut-eaton-nlogic-emsv0001");
 	expect_list("1:on:OUTLET 1");
 	expect_failure("7", RC_NO_SUCH_PLUG);
 	expect_failure("48", RC_NO_SUCH_PLUG);
 }
 
-static void real_hpe_cis(void **state)
+static void real_hpe_cis(void **)
 {
-	(void)state;
 	load_real("hpe-cis", "nut-hpe-pdu3-cis-p9s18a");
 	expect("1", POWER_ON);
 	expect_failure("25", RC_NO_SUCH_PLUG);
 }
 
-static void real_digipower(void **state)
+static void real_digipower(void **)
 {
-	(void)state;
 	load_real("lindy", "librenms-digipower");
 	expect("OutletX", POWER_ON);
 	expect_failure("25", RC_NO_SUCH_PLUG);
 }
 
-static void real_gude(void **state)
+static void real_gude(void **)
 {
-	(void)state;
 	load_real("gude", "librenms-gude-epc");
 	expect_list("1:off: 2:on: 3:on: 4:on: 5:on: 6:off: 7:off: 8:on:");
 }
 
-static void real_wti(void **state)
+static void real_wti(void **)
 {
-	(void)state;
 	load_real("wti-vmr", "librenms-wti-power");
 	expect("Outlet-B4", POWER_ON);
 	expect_failure("9", RC_NO_SUCH_PLUG);
 }
 
-static void real_sentry4(void **state)
+static void real_sentry4(void **)
 {
-	(void)state;
 	load_real("sentry4", "sentry4-checkmk-sample");
 	expect("BA1", POWER_ON);
 	expect("2.1.1", POWER_ON);
 }
 
-static void real_apc_ups(void **state)
+static void real_apc_ups(void **)
 {
-	(void)state;
 	load_real("apc-ups", "simengine-apc-smartups1500xlm");
 	expect("3", POWER_ON);
 	expect_failure("Outlet Group", RC_CONFIG);

@@ -38,10 +38,8 @@ int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 /* The warnings go nowhere; libFuzzer and the sanitizers write to descriptor 2 themselves. */
-int LLVMFuzzerInitialize(int *argc, char ***argv)
+int LLVMFuzzerInitialize(int *, char ***)
 {
-	(void)argc;
-	(void)argv;
 	stderr = fopen("/dev/null", "w");
 	return stderr ? 0 : -1;
 }

@@ -104,11 +104,10 @@ static void group_must_end(long group)
 	}
 }
 
-static void input_and_output(void **state)
+static void input_and_output(void **)
 {
 	struct outcome o = shell("cat; echo to-err >&2; exit 7", "key=value\nx=y\n");
 
-	(void)state;
 	assert_int_equal(o.result.exit_status, 7);
 	assert_int_equal(o.result.term_signal, 0);
 	assert_string_equal(o.out, "key=value\nx=y\n");
@@ -116,14 +115,13 @@ static void input_and_output(void **state)
 	assert_false(o.result.timed_out);
 }
 
-static void input_is_not_read(void **state)
+static void input_is_not_read(void **)
 {
 	/* More than a pipe holds; nobody reads it. */
 	size_t bytes = 1 << 20;
 	char *input = malloc(bytes + 1);
 	struct outcome o;
 
-	(void)state;
 	memset(input, 'x', bytes);
 	input[bytes] = '\0';
 	o = shell("exit 0", input);
@@ -133,13 +131,12 @@ static void input_is_not_read(void **state)
 	free(input);
 }
 
-static void output_is_bounded(void **state)
+static void output_is_bounded(void **)
 {
 	struct outcome o = shell("head -c 3000000 /dev/zero | tr '\\0' x; "
 				 "head -c 70000 /dev/zero | tr '\\0' y >&2",
 				 NULL);
 
-	(void)state;
 	assert_int_equal(o.result.exit_status, 0);
 	assert_int_equal(o.result.out_bytes, 1000);
 	assert_int_equal(o.result.out_dropped, 3000000 - 1000);
@@ -147,12 +144,11 @@ static void output_is_bounded(void **state)
 	assert_int_equal(o.result.err_dropped, 70000 - 1000);
 }
 
-static void surroundings_are_bare(void **state)
+static void surroundings_are_bare(void **)
 {
 	struct outcome o;
 	int leak;
 
-	(void)state;
 	setenv("HOLDFAST_TEST_CHILD", "kept", 1);
 	setenv("SECRET_TEST_CHILD", "not kept", 1);
 	setenv("LANG", "de_DE.UTF-8", 1);
@@ -172,7 +168,7 @@ static void surroundings_are_bare(void **state)
 	unsetenv("SECRET_TEST_CHILD");
 }
 
-static void own_session_and_group(void **state)
+static void own_session_and_group(void **)
 {
 	struct outcome o = shell("ps -o pid=,pgid=,sid= -p $$", NULL);
 	char *rest = o.out;
@@ -180,59 +176,53 @@ static void own_session_and_group(void **state)
 	long group = strtol(rest, &rest, 10);
 	long session = strtol(rest, &rest, 10);
 
-	(void)state;
 	assert_true(pid > 0);
 	assert_int_equal(pid, group);
 	assert_int_equal(pid, session);
 }
 
-static void signals_have_their_defaults(void **state)
+static void signals_have_their_defaults(void **)
 {
 	struct outcome o = shell("kill -PIPE $$; sleep 100", NULL);
 
-	(void)state;
 	assert_int_equal(o.result.term_signal, SIGPIPE);
 	assert_int_equal(o.result.exit_status, -1);
 }
 
-static void hanging_child_is_ended(void **state)
+static void hanging_child_is_ended(void **)
 {
 	struct outcome o = hanging_shell("echo $$; sleep 1000");
 
-	(void)state;
 	assert_true(o.result.timed_out);
 	assert_int_equal(o.result.term_signal, SIGTERM);
 	group_must_end(strtol(o.out, NULL, 10));
 }
 
-static void deaf_child_is_killed(void **state)
+static void deaf_child_is_killed(void **)
 {
 	struct outcome o = hanging_shell("trap '' TERM; echo $$; while :; do sleep 1000; done");
 
-	(void)state;
 	assert_true(o.result.timed_out);
 	assert_int_equal(o.result.term_signal, SIGKILL);
 	group_must_end(strtol(o.out, NULL, 10));
 }
 
-static void stray_is_not_waited_for(void **state)
+static void stray_is_not_waited_for(void **)
 {
 	struct outcome o = shell("echo $$; sleep 1000 & echo last words", NULL);
 
-	(void)state;
 	assert_int_equal(o.result.exit_status, 0);
 	assert_non_null(strstr(o.out, "last words"));
 	group_must_end(strtol(o.out, NULL, 10));
 }
 
-static void program_that_is_not_there(void **state)
+static void program_that_is_not_there(void **)
 {
 	struct outcome outcome = { 0 };
 	struct child_host host;
 	struct err err = { 0 };
 	uv_loop_t loop;
 
-	(void)state;
 	uv_loop_init(&loop);
 	child_host_init(&host, &loop, &err);
 	assert_null(child_start(&host,
@@ -258,11 +248,10 @@ static size_t open_descriptors(void)
 	return count;
 }
 
-static void nothing_is_left_open(void **state)
+static void nothing_is_left_open(void **)
 {
 	size_t before;
 
-	(void)state;
 	/* libuv keeps a few descriptors for its signal handling, from its first use on. */
 	shell("exit 0", NULL);
 	before = open_descriptors();

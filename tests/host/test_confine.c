@@ -103,13 +103,12 @@ static int look(pid_t other)
 	return 0;
 }
 
-static void confined_processes_leave_each_other_alone(void **state)
+static void confined_processes_leave_each_other_alone(void **)
 {
 	int ready[2], status;
 	char byte;
 	pid_t first, second;
 
-	(void)state;
 	assert_return_code(pipe(ready), errno);
 	first = fork();
 	if (first == 0) {

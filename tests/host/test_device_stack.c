@@ -29,11 +29,10 @@ static void number_note(const char *number, void *text)
 	sprintf(strchr(text, '\0'), "%s ", number);
 }
 
-static void a_volume_on_two_disks_touches_each_and_lies_on_both(void **state)
+static void a_volume_on_two_disks_touches_each_and_lies_on_both(void **)
 {
 	char disks[2][DEVICE_NUMBER_BYTES] = { "8:16", "8:32" }, stack[64] = "";
 
-	(void)state;
 	if (unshare(CLONE_NEWNS) || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
 	    mount("none", "/sys/dev/block", "tmpfs", 0, NULL))
 		skip();

@@ -76,12 +76,11 @@ static size_t fake_count(void)
 	return count;
 }
 
-static int fake_open(const struct disk_spec *spec, mono_t deadline, struct disk_facts *facts,
-		     void **backend, struct err *err)
+static int fake_open(const struct disk_spec *spec, mono_t, struct disk_facts *facts, void **backend,
+		     struct err *err)
 {
 	int rc;
 
-	(void)deadline;
 	pthread_mutex_lock(&fake.lock);
 	fake.wake = spec->wake;
 	fake.opens++;
@@ -116,11 +115,10 @@ static int fake_pass(const int *is_shut)
 	return 1;
 }
 
-static void fake_exec(void *backend, const struct disk_job *job, struct disk_result *result)
+static void fake_exec(void *, const struct disk_job *job, struct disk_result *result)
 {
 	unsigned delay_us;
 
-	(void)backend;
 	pthread_mutex_lock(&fake.lock);
 	assert(fake.count < LOG_MAX);
 	assert(fake.inside++ == 0);
@@ -148,12 +146,10 @@ static void fake_exec(void *backend, const struct disk_job *job, struct disk_res
 	pthread_mutex_unlock(&fake.lock);
 }
 
-static int fake_reinstate(void *backend, mono_t deadline, struct err *err)
+static int fake_reinstate(void *, mono_t, struct err *err)
 {
 	int rc;
 
-	(void)backend;
-	(void)deadline;
 	pthread_mutex_lock(&fake.lock);
 	fake.reinstates++;
 	while (fake.is_reinstate_shut)
@@ -163,9 +159,8 @@ static int fake_reinstate(void *backend, mono_t deadline, struct err *err)
 	return rc ? err_set(err, rc, NULL, "fake: told to fail") : 0;
 }
 
-static void fake_close(void *backend)
+static void fake_close(void *)
 {
-	(void)backend;
 	pthread_mutex_lock(&fake.lock);
 	fake.closes++;
 	pthread_cond_broadcast(&fake.change);
@@ -190,9 +185,8 @@ static void await_workers(void)
 	}
 }
 
-static int fake_reset(void **state)
+static int fake_reset(void **)
 {
-	(void)state;
 	pthread_mutex_lock(&fake.lock);
 	fake.is_shut = fake.is_open_shut = fake.is_interruptible = fake.is_reinstate_shut = 0;
 	fake.open_rc = fake.exec_rc = fake.reinstate_rc = 0;
@@ -279,11 +273,10 @@ static mono_t submit_stuck(struct disk_world *world, uint64_t token, enum disk_o
 
 /* ---- tests ---- */
 
-static void test_in_order(void **state)
+static void test_in_order(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	world_start(&world);
 	for (uint64_t i = 0; i < 10; i++)
 		assert_int_equal(submit(&world, i, DISK_WRITE, i % 3, MONO_NEVER), 0);
@@ -301,11 +294,10 @@ static void test_in_order(void **state)
 	await_workers();
 }
 
-static void test_queue_is_bounded(void **state)
+static void test_queue_is_bounded(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	fake_set(&fake.is_shut, 1);
 	world_start(&world);
 	for (uint64_t i = 0; i < DISK_QUEUE_MAX; i++)
@@ -320,12 +312,11 @@ static void test_queue_is_bounded(void **state)
 }
 
 /* The heart of S7: told in time, still outstanding, nothing passes it, told again when it is over. */
-static void test_stuck_then_late(void **state)
+static void test_stuck_then_late(void **)
 {
 	struct disk_world world;
 	const struct told *told;
 
-	(void)state;
 	fake_set(&fake.is_shut, 1);
 	world_start(&world);
 	submit_stuck(&world, 1, DISK_WRITE, 5);
@@ -355,11 +346,10 @@ static void test_stuck_then_late(void **state)
 	await_workers();
 }
 
-static void test_late_read_brings_its_data(void **state)
+static void test_late_read_brings_its_data(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	memset(fake.medium[9], 0x5a, 512);
 	fake_set(&fake.is_shut, 1);
 	world_start(&world);
@@ -383,12 +373,11 @@ static void test_late_read_brings_its_data(void **state)
 }
 
 /* A loop that slept too long says what a loop in time would have said (S6). */
-static void test_slow_loop_says_the_same(void **state)
+static void test_slow_loop_says_the_same(void **)
 {
 	struct disk_world world;
 	mono_t deadline;
 
-	(void)state;
 	fake_set(&fake.is_shut, 1);
 	world_start(&world);
 	deadline = submit_stuck(&world, 1, DISK_WRITE, 1);
@@ -409,11 +398,10 @@ static void test_slow_loop_says_the_same(void **state)
 	await_workers();
 }
 
-static void test_deadline_that_has_passed(void **state)
+static void test_deadline_that_has_passed(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	world_start(&world);
 	assert_int_equal(submit(&world, 1, DISK_WRITE, 1, clock_now()), 0);
 	assert_int_equal(submit(&world, 2, DISK_WRITE, 2, (mono_t){ 0 }), 0);
@@ -427,11 +415,10 @@ static void test_deadline_that_has_passed(void **state)
 	await_workers();
 }
 
-static void test_failure_is_passed_on(void **state)
+static void test_failure_is_passed_on(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	fake_set(&fake.exec_rc, RC_PROTOCOL);
 	world_start(&world);
 	assert_int_equal(submit(&world, 1, DISK_READ, 1, MONO_NEVER), 0);
@@ -443,11 +430,10 @@ static void test_failure_is_passed_on(void **state)
 	await_workers();
 }
 
-static void test_close_with_stuck_worker(void **state)
+static void test_close_with_stuck_worker(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	fake_set(&fake.is_shut, 1);
 	world_start(&world);
 	assert_int_equal(submit(&world, 1, DISK_WRITE, 1, MONO_NEVER), 0);
@@ -472,12 +458,11 @@ static void test_close_with_stuck_worker(void **state)
 	assert_int_equal(fake.medium[1][0], 1);
 }
 
-static void test_close_tells_what_is_known(void **state)
+static void test_close_tells_what_is_known(void **)
 {
 	struct disk_world world;
 	mono_t give_up = in_ms(WAIT_MS);
 
-	(void)state;
 	world_start(&world);
 	assert_int_equal(submit(&world, 1, DISK_WRITE, 1, MONO_NEVER), 0);
 	assert_int_equal(submit(&world, 2, DISK_WRITE, 2, MONO_NEVER), 0);
@@ -501,11 +486,10 @@ static void close_it(struct disk_world *world, const struct disk_answer *answer)
 	world->disk = NULL;
 }
 
-static void test_close_in_handler(void **state)
+static void test_close_in_handler(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	world_start(&world);
 	world.react = close_it;
 	for (uint64_t i = 0; i < 4; i++)
@@ -526,11 +510,10 @@ static void submit_more(struct disk_world *world, const struct disk_answer *answ
 			submit(world, answer->token + 1, DISK_READ, answer->token, MONO_NEVER), 0);
 }
 
-static void test_submit_in_handler(void **state)
+static void test_submit_in_handler(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	world_start(&world);
 	world.react = submit_more;
 	assert_int_equal(submit(&world, 0, DISK_READ, 0, MONO_NEVER), 0);
@@ -548,12 +531,11 @@ static void submit_second_half(struct disk_world *world, const struct disk_answe
 }
 
 /* As a round of the heartbeat, behind the reads of many locks. */
-static void test_urgent_ones_pass(void **state)
+static void test_urgent_ones_pass(void **)
 {
 	const uint64_t expected[] = { 1, URGENT, URGENT + 1, 2, 3 };
 	struct disk_world world;
 
-	(void)state;
 	fake_set(&fake.is_shut, 1);
 	world_start(&world);
 	world.react = submit_second_half;
@@ -572,11 +554,10 @@ static void test_urgent_ones_pass(void **state)
 
 /* ---- opening ---- */
 
-static void test_open_fails(void **state)
+static void test_open_fails(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	fake_set(&fake.open_rc, RC_AUTH);
 	world_init(&world);
 	assert_int_equal(world_open_backend(&world, &fake_ops), RC_AUTH);
@@ -585,22 +566,18 @@ static void test_open_fails(void **state)
 	assert_int_equal(fake_get(&fake.closes), 0);
 }
 
-static void nobody(struct disk *disk, const struct disk_answer *answer, void *context)
+static void nobody(struct disk *, const struct disk_answer *, void *)
 {
-	(void)disk;
-	(void)answer;
-	(void)context;
 	fail();
 }
 
-static void test_open_hangs(void **state)
+static void test_open_hangs(void **)
 {
 	const struct disk_options options = { .open_timeout_ms = 30 };
 	struct disk *disk = NULL;
 	struct err err = { 0 };
 	uv_loop_t loop;
 
-	(void)state;
 	uv_loop_init(&loop);
 	fake_set(&fake.is_open_shut, 1);
 	assert_int_equal(disk_open_backend(&loop, "fake", "fake", &options, &fake_ops, nobody, NULL,
@@ -615,13 +592,12 @@ static void test_open_hangs(void **state)
 
 /* ---- starting anew ---- */
 
-static void test_reinstate(void **state)
+static void test_reinstate(void **)
 {
 	struct disk_world world;
 	struct err err = { 0 };
 	mono_t give_up = in_ms(WAIT_MS);
 
-	(void)state;
 	fake_set(&fake.is_shut, 1);
 	fake_set(&fake.is_interruptible, 1);
 	fake_set(&fake.is_reinstate_shut, 1);
@@ -652,12 +628,11 @@ static void test_reinstate(void **state)
 	await_workers();
 }
 
-static void test_session_breaks(void **state)
+static void test_session_breaks(void **)
 {
 	struct disk_world world;
 	struct err err = { 0 };
 
-	(void)state;
 	fake_set(&fake.is_shut, 1);
 	fake_set(&fake.is_interruptible, 1);
 	world_start(&world);
@@ -774,9 +749,8 @@ static void random_run(void)
 	check_log(tracks);
 }
 
-static void test_random(void **state)
+static void test_random(void **)
 {
-	(void)state;
 	random_seed(1);
 	for (int runs = 20; runs > 0; runs--)
 		random_run();

@@ -67,11 +67,10 @@ static void expect_id(const struct page *page, const char *expected)
 	assert_string_equal(id, expected);
 }
 
-static void test_best_designator(void **state)
+static void test_best_designator(void **)
 {
 	struct page page;
 
-	(void)state;
 	page_begin(&page);
 	expect_id(&page, NULL);
 	/* Vendor specific, relative port, target port: no names of the unit. */
@@ -95,12 +94,11 @@ static void test_best_designator(void **state)
 	expect_id(&page, "naa.600102030405060708090a0b0c0d0e0f");
 }
 
-static void test_designators_that_are_none(void **state)
+static void test_designators_that_are_none(void **)
 {
 	static const uint8_t zeros[16];
 	struct page page;
 
-	(void)state;
 	page_begin(&page);
 	page_add(&page, 1, 0, 3, zeros, 16);
 	page_add(&page, 1, 0, 2, zeros, 8);
@@ -125,11 +123,10 @@ static void test_designators_that_are_none(void **state)
 	expect_id(&page, NULL);
 }
 
-static void test_long_identities_stay_apart(void **state)
+static void test_long_identities_stay_apart(void **)
 {
 	char text[200], a[DISK_ID_BYTES], b[DISK_ID_BYTES];
 
-	(void)state;
 	memset(text, 'x', sizeof text);
 	assert_int_equal(disk_identity_of_text("t10", text, sizeof text, a), 0);
 	text[sizeof text - 1] = 'y';
@@ -145,13 +142,12 @@ static void test_long_identities_stay_apart(void **state)
 	assert_string_equal(a, "t10.a_?_b");
 }
 
-static void test_serial_number(void **state)
+static void test_serial_number(void **)
 {
 	static const struct disk_facts facts = { .vendor = "ACME", .product = "Disk Array" };
 	uint8_t page[24] = { 0, 0x80, 0, 12, ' ', ' ', 'S', 'N', '1', '2', ' ', 0 };
 	char id[DISK_ID_BYTES];
 
-	(void)state;
 	assert_int_equal(disk_identity_of_page_80(page, 16, &facts, id), 0);
 	assert_string_equal(id, "serial.ACME_Disk_Array_SN12");
 	memset(page + 4, ' ', 12);
@@ -163,14 +159,13 @@ static void test_serial_number(void **state)
 
 /* ---- pairs ---- */
 
-static void test_relations(void **state)
+static void test_relations(void **)
 {
 	struct disk_facts one = { .sectors = 100, .sector_bytes = 512, .id = "naa.6001" };
 	struct disk_facts same = one, larger = one, other = one, scsi = one, foreign;
 	struct disk_known a = { "/dev/a", &one };
 	struct err err = { 0 };
 
-	(void)state;
 	larger.sectors = 200;
 	snprintf(other.id, sizeof other.id, "naa.6002");
 	scsi.has_scsi = 1;
@@ -203,13 +198,12 @@ static void test_relations(void **state)
 
 /* ---- SCSI ---- */
 
-static void test_inquiry(void **state)
+static void test_inquiry(void **)
 {
 	uint8_t data[36] = { 0 };
 	struct disk_facts facts = { 0 };
 	struct err err = { 0 };
 
-	(void)state;
 	memcpy(data + 8, "ACME    Evil\033Disk       1.0 ", 28);
 	assert_int_equal(scsi_inquiry_decode(data, 36, "d", &facts, &err), 0);
 	assert_string_equal(facts.vendor, "ACME");
@@ -224,7 +218,7 @@ static void test_inquiry(void **state)
 	assert_int_equal(scsi_inquiry_decode(data, 36, "d", &facts, &err), RC_CONFIG);
 }
 
-static void test_capacity(void **state)
+static void test_capacity(void **)
 {
 	static const uint8_t large[32] = { [3] = 1, [7] = 0xff, [10] = 0x10, [13] = 0x03 };
 	static const uint8_t absurd[32] = {
@@ -234,7 +228,6 @@ static void test_capacity(void **state)
 	static const uint8_t too_large[8] = { 0xff, 0xff, 0xff, 0xff, 0, 0, 2, 0 };
 	struct disk_facts facts = { 0 };
 
-	(void)state;
 	assert_int_equal(scsi_capacity_16_decode(large, 32, &facts), 0);
 	assert_int_equal(facts.sectors, 0x100000100);
 	assert_int_equal(facts.sector_bytes, 4096);
@@ -259,12 +252,11 @@ static void expect_mode(const uint8_t *data, size_t bytes, int expect_protected,
 	assert_int_equal(has_cache, expect_cache);
 }
 
-static void test_mode(void **state)
+static void test_mode(void **)
 {
 	/* A block descriptor of eight bytes, then another page, then that of the cache */
 	uint8_t data[64] = { 37, 0, 0x10, 8, [12] = 0x0a, 10, [24] = 0x88, 10, 0x04 };
 
-	(void)state;
 	expect_mode(data, 38, 0, 1, 1);
 	data[26] = 0;
 	expect_mode(data, 38, 0, 1, 0);
@@ -281,9 +273,8 @@ static void test_mode(void **state)
 	expect_mode(data, 64, 1, 1, 1);
 }
 
-static void test_what_the_kernel_says(void **state)
+static void test_what_the_kernel_says(void **)
 {
-	(void)state;
 	assert_int_equal(disk_sg_rc(0, 0), 0);
 	assert_int_equal(disk_sg_rc(ENODEV, 0), RC_UNREACHABLE);
 	assert_int_equal(disk_sg_rc(EPERM, 0), RC_CONFIG);
@@ -314,9 +305,8 @@ static void expect_url(const char *url, const char *portal, const char *target, 
 	assert_string_equal(text, shown);
 }
 
-static void test_urls(void **state)
+static void test_urls(void **)
 {
-	(void)state;
 	expect_url("iscsi://box/iqn.a:b/1", "box:3260", "iqn.a:b", 1, "", "iscsi://box/iqn.a:b/1");
 	expect_url("iscsi://10.0.0.1:860/eui.12/16383", "10.0.0.1:860", "eui.12", 16383, "",
 		   "iscsi://10.0.0.1:860/eui.12/16383");
@@ -326,7 +316,7 @@ static void test_urls(void **state)
 	expect_url("iscsi://me@box/t/0", "box:3260", "t", 0, "me", "iscsi://me@box/t/0");
 }
 
-static void test_broken_urls(void **state)
+static void test_broken_urls(void **)
 {
 	static const char *const broken[] = {
 		"iscsi://",
@@ -365,7 +355,6 @@ static void test_broken_urls(void **state)
 		"http://box/t/1",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof broken / sizeof broken[0]; i++) {
 		struct iscsi_lun parsed;
 		struct err err = { 0 };
@@ -379,11 +368,10 @@ static void test_broken_urls(void **state)
 	}
 }
 
-static void test_long_urls(void **state)
+static void test_long_urls(void **)
 {
 	char url[2048], shown[DISK_NAME_BYTES];
 
-	(void)state;
 	for (size_t part = 0; part < 3; part++) {
 		static const char *const formats[] = { "iscsi://%s/t/1", "iscsi://b/%s/1",
 						       "iscsi://%s@b/t/1" };
@@ -404,12 +392,11 @@ static void test_long_urls(void **state)
 	}
 }
 
-static void test_isid(void **state)
+static void test_isid(void **)
 {
 	struct iscsi_lun url = { .portal = "box:3260", .target = "t", .lun = 1 }, other = url;
 	uint8_t isid[6], again[6];
 
-	(void)state;
 	iscsi_isid_derive("iqn.me", &url, 0, isid);
 	/* It is on targets' disks: it must not change with our versions. */
 	assert_memory_equal(isid, "\x80\x6c\x61\x4d\x59\x00", 6);
@@ -428,7 +415,7 @@ static void test_isid(void **state)
 }
 
 /* One unit is told in several words, depending on the way to it. */
-static void lasting_identities(void **state)
+static void lasting_identities(void **)
 {
 	static const struct {
 		const char *id, *lasting;
@@ -450,7 +437,6 @@ static void lasting_identities(void **state)
 	};
 	char lasting[DISK_ID_BYTES];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		disk_identity_lasting(cases[i].id, lasting);
 		assert_string_equal(lasting, cases[i].lasting);

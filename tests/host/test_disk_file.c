@@ -69,14 +69,13 @@ static void fill(uint8_t *data, size_t bytes, unsigned seed)
 		data[i] = (uint8_t)(i * 31 + i / 512 + seed);
 }
 
-static void test_facts(void **state)
+static void test_facts(void **)
 {
 	struct disk_world world;
 	const struct disk_facts *facts;
 	struct stat status;
 	char id[DISK_ID_BYTES];
 
-	(void)state;
 	make_file("facts", FILE_BYTES + 100);
 	open_file(&world, NULL);
 	facts = disk_facts(world.disk);
@@ -93,13 +92,12 @@ static void test_facts(void **state)
 }
 
 /* Only a power cut would show a write that was answered from a cache. So the kernel is asked. */
-static void test_writes_are_synchronous(void **state)
+static void test_writes_are_synchronous(void **)
 {
 	struct disk_world world;
 	struct stat file, other;
 	int flags = 0;
 
-	(void)state;
 	make_file("sync", FILE_BYTES);
 	open_file(&world, NULL);
 	assert_int_equal(stat(path, &file), 0);
@@ -112,14 +110,13 @@ static void test_writes_are_synchronous(void **state)
 	world_end(&world);
 }
 
-static void test_write_read_back(void **state)
+static void test_write_read_back(void **)
 {
 	static uint8_t data[FILE_BYTES], seen[FILE_BYTES];
 	struct disk_world world;
 	const struct told *told;
 	int fd;
 
-	(void)state;
 	make_file("data", FILE_BYTES);
 	open_file(&world, NULL);
 	fill(data, sizeof data, 1);
@@ -145,14 +142,13 @@ static void test_write_read_back(void **state)
 	assert_memory_equal(seen + FILE_BYTES - 512, data, 512);
 }
 
-static void test_sectors_of_4096(void **state)
+static void test_sectors_of_4096(void **)
 {
 	const struct disk_options options = { .sector_bytes = 4096 };
 	struct disk_request request = { .op = DISK_READ, .deadline = MONO_NEVER, .bytes = 512 };
 	struct disk_world world;
 	struct err err = { 0 };
 
-	(void)state;
 	make_file("large", FILE_BYTES);
 	open_file(&world, &options);
 	assert_int_equal(disk_facts(world.disk)->sector_bytes, 4096);
@@ -163,11 +159,10 @@ static void test_sectors_of_4096(void **state)
 	world_end(&world);
 }
 
-static void test_what_is_no_disk(void **state)
+static void test_what_is_no_disk(void **)
 {
 	const struct disk_options odd = { .sector_bytes = 1000 };
 
-	(void)state;
 	make_file("plain", FILE_BYTES);
 	refuse(path, &odd, RC_CONFIG, "1000");
 	make_file("tiny", 511);
@@ -200,12 +195,11 @@ static int submit(struct disk_world *world, enum disk_op op, uint64_t sector, ui
 	return rc;
 }
 
-static void test_what_does_not_fit(void **state)
+static void test_what_does_not_fit(void **)
 {
 	struct disk_world world;
 	struct err err = { 0 };
 
-	(void)state;
 	make_file("bounds", FILE_BYTES);
 	open_file(&world, NULL);
 	assert_int_equal(submit(&world, DISK_READ, 0, 0), RC_CONFIG);
@@ -228,12 +222,11 @@ static void test_what_does_not_fit(void **state)
 	world_end(&world);
 }
 
-static void test_read_only(void **state)
+static void test_read_only(void **)
 {
 	const struct disk_options options = { .read_only = 1 };
 	struct disk_world world;
 
-	(void)state;
 	make_file("ro", FILE_BYTES);
 	open_file(&world, &options);
 	assert_true(disk_facts(world.disk)->is_read_only);
@@ -242,13 +235,12 @@ static void test_read_only(void **state)
 	world_end(&world);
 }
 
-static void test_file_cut_short(void **state)
+static void test_file_cut_short(void **)
 {
 	struct disk_world world;
 	struct stat status;
 	uint8_t data[4096] = { 1 };
 
-	(void)state;
 	make_file("cut", FILE_BYTES);
 	open_file(&world, NULL);
 	assert_int_equal(truncate(path, FILE_BYTES / 2), 0);
@@ -264,14 +256,13 @@ static void test_file_cut_short(void **state)
 	world_end(&world);
 }
 
-static void test_limit_on_files(void **state)
+static void test_limit_on_files(void **)
 {
 	struct rlimit old, low;
 	struct disk_world world;
 	const struct told *told;
 	uint8_t data[512] = { 1 };
 
-	(void)state;
 	make_file("limited", FILE_BYTES);
 	open_file(&world, NULL);
 	assert_int_equal(getrlimit(RLIMIT_FSIZE, &old), 0);
@@ -306,13 +297,12 @@ static void unmount_own(const char *type)
 	assert_int_equal(umount2(path, MNT_DETACH), 0);
 }
 
-static void test_disk_full(void **state)
+static void test_disk_full(void **)
 {
 	struct disk_world world;
 	static uint8_t data[FILE_BYTES];
 	int rc = 0;
 
-	(void)state;
 	mount_own("tmpfs", "size=128k");
 	make_file("tmpfs/sparse", 1 << 20);
 	open_file(&world, NULL);
@@ -326,12 +316,11 @@ static void test_disk_full(void **state)
 	unmount_own("tmpfs");
 }
 
-static void test_file_system_read_only(void **state)
+static void test_file_system_read_only(void **)
 {
 	struct disk_world world;
 	char mounted[96];
 
-	(void)state;
 	mount_own("tmpfs", "size=128k");
 	snprintf(mounted, sizeof mounted, "%s", path);
 	make_file("tmpfs/file", FILE_BYTES);
@@ -344,12 +333,11 @@ static void test_file_system_read_only(void **state)
 	unmount_own("tmpfs");
 }
 
-static void test_file_system_without_direct(void **state)
+static void test_file_system_without_direct(void **)
 {
 	struct disk_world world;
 	uint8_t data[512];
 
-	(void)state;
 	mount_own("ramfs", NULL);
 	make_file("ramfs/file", FILE_BYTES);
 	open_file(&world, NULL);
@@ -391,13 +379,12 @@ static int loop_make(unsigned block_bytes, unsigned flags, char device[32])
 	return fd;
 }
 
-static void test_block_device(void **state)
+static void test_block_device(void **)
 {
 	static const unsigned sizes[] = { 512, 4096 };
 	uint8_t data[8192];
 	char device[32];
 
-	(void)state;
 	fill(data, sizeof data, 5);
 	for (size_t i = 0; i < 2; i++) {
 		const struct disk_facts *facts;
@@ -426,13 +413,12 @@ static void test_block_device(void **state)
 	}
 }
 
-static void test_block_device_read_only(void **state)
+static void test_block_device_read_only(void **)
 {
 	struct disk_world world;
 	char device[32];
 	int loop;
 
-	(void)state;
 	make_file("backing", 1 << 20);
 	loop = loop_make(512, LO_FLAGS_READ_ONLY, device);
 	if (loop < 0)
@@ -447,14 +433,13 @@ static void test_block_device_read_only(void **state)
 }
 
 /* A disk that shrinks to nothing under us, as one that is pulled. */
-static void test_block_device_vanishes(void **state)
+static void test_block_device_vanishes(void **)
 {
 	struct disk_world world;
 	uint8_t data[512] = { 1 };
 	char device[32], backing[96];
 	int loop;
 
-	(void)state;
 	make_file("backing", 1 << 20);
 	snprintf(backing, sizeof backing, "%s", path);
 	loop = loop_make(512, 0, device);
@@ -488,11 +473,8 @@ static void opened(struct disk *disk, const struct err *err, void *context)
 		told->err = *err;
 }
 
-static void nobody(struct disk *disk, const struct disk_answer *answer, void *context)
+static void nobody(struct disk *, const struct disk_answer *, void *)
 {
-	(void)disk;
-	(void)answer;
-	(void)context;
 }
 
 static struct disk_opening *opening_start(struct disk_world *world, const char *url,
@@ -516,12 +498,11 @@ static void opening_await(struct disk_world *world, const struct opened *told)
 		uv_run(&world->loop, UV_RUN_ONCE);
 }
 
-static void test_open_without_waiting(void **state)
+static void test_open_without_waiting(void **)
 {
 	struct disk_world world;
 	struct opened told;
 
-	(void)state;
 	make_file("late", FILE_BYTES);
 	opening_start(&world, path, 10000, &told);
 	opening_await(&world, &told);
@@ -539,12 +520,11 @@ static void test_open_without_waiting(void **state)
 	assert_int_equal(told.calls, 1);
 }
 
-static void test_open_given_up(void **state)
+static void test_open_given_up(void **)
 {
 	struct disk_world world;
 	struct opened told;
 
-	(void)state;
 	make_file("given-up", FILE_BYTES);
 	disk_open_cancel(opening_start(&world, path, 10000, &told));
 	world_end(&world);
@@ -552,7 +532,7 @@ static void test_open_given_up(void **state)
 }
 
 /* A target that takes the connection and says nothing. */
-static void test_open_that_hangs(void **state)
+static void test_open_that_hangs(void **)
 {
 	struct sockaddr_in address = { .sin_family = AF_INET,
 				       .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
@@ -562,7 +542,6 @@ static void test_open_that_hangs(void **state)
 	struct opened told;
 	char url[96];
 
-	(void)state;
 	assert_int_equal(bind(fd, (struct sockaddr *)&address, sizeof address), 0);
 	assert_int_equal(listen(fd, 1), 0);
 	assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &size), 0);
@@ -577,7 +556,7 @@ static void test_open_that_hangs(void **state)
 	close(fd);
 }
 
-static void test_open_what_is_no_url(void **state)
+static void test_open_what_is_no_url(void **)
 {
 	const struct disk_options options = { .open_timeout_ms = 1000 };
 	struct disk_world world;
@@ -585,7 +564,6 @@ static void test_open_what_is_no_url(void **state)
 	struct opened told = { 0 };
 	struct err err = { 0 };
 
-	(void)state;
 	world_init(&world);
 	assert_int_equal(disk_open_start(&world.loop, "disk", &options, opened, nobody, &told,
 					 &opening, &err),

@@ -84,12 +84,11 @@ static void fill(uint8_t *data, size_t bytes, unsigned seed)
 
 /* ---- a target that works ---- */
 
-static void test_open_and_facts(void **state)
+static void test_open_and_facts(void **)
 {
 	struct disk_world world;
 	const struct disk_facts *facts;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	facts = disk_facts(world.disk);
@@ -108,7 +107,7 @@ static void test_open_and_facts(void **state)
 	world_end(&world);
 }
 
-static void test_write_read(void **state)
+static void test_write_read(void **)
 {
 	static uint8_t data[DISK_BYTES_MAX + 8], seen[DISK_BYTES_MAX];
 	struct disk_world world;
@@ -116,7 +115,6 @@ static void test_write_read(void **state)
 	char path[96];
 	int fd;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	fill(data, sizeof data, 1);
@@ -141,7 +139,7 @@ static void test_write_read(void **state)
 	world_end(&world);
 }
 
-static void test_scsi_commands(void **state)
+static void test_scsi_commands(void **)
 {
 	static const uint8_t inquiry[6] = { 0x12, 0, 0, 0, 96 };
 	static const uint8_t nonsense[6] = { 0xff };
@@ -149,7 +147,6 @@ static void test_scsi_commands(void **state)
 	struct disk_world world;
 	const struct told *told;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	told = world_scsi(&world, test_unit_ready, 6, DISK_NO_DATA, NULL, 0);
@@ -173,14 +170,13 @@ static void test_scsi_commands(void **state)
 	world_end(&world);
 }
 
-static void test_sectors_of_4096(void **state)
+static void test_sectors_of_4096(void **)
 {
 	static uint8_t data[8192];
 	struct disk_world world;
 	struct disk_request request = { .op = DISK_READ, .deadline = MONO_NEVER, .bytes = 512 };
 	struct err err = { 0 };
 
-	(void)state;
 	NEED_TGT();
 	tgt_admin(&tgt, "--op new --mode logicalunit --tid 1 --lun 4 --blocksize 4096 -b %s/lun2",
 		  tgt.folder);
@@ -195,7 +191,7 @@ static void test_sectors_of_4096(void **state)
 	tgt_admin(&tgt, "--op delete --mode logicalunit --tid 1 --lun 4");
 }
 
-static void test_read_only_lun(void **state)
+static void test_read_only_lun(void **)
 {
 	struct disk_world world;
 	uint8_t data[512] = { 1 };
@@ -204,7 +200,6 @@ static void test_read_only_lun(void **state)
 	};
 	struct err err = { 0 };
 
-	(void)state;
 	NEED_TGT();
 	tgt_admin(&tgt, "--op update --mode logicalunit --tid 1 --lun 2 --params readonly=1");
 	open_lun(&world, 2);
@@ -216,7 +211,7 @@ static void test_read_only_lun(void **state)
 }
 
 /* Another nexus reserves the disk for itself: our write is refused, and we see by whom. */
-static void test_reservation_conflict(void **state)
+static void test_reservation_conflict(void **)
 {
 	static const uint8_t reg[10] = { 0x5f, 0x00, [8] = 24 };
 	static const uint8_t reserve[10] = { 0x5f, 0x01, 0x03, [8] = 24 };
@@ -226,7 +221,6 @@ static void test_reservation_conflict(void **state)
 	struct disk_world world, holder;
 	const struct told *told;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	open_url(&holder, tgt_url(&tgt, 1), &other);
@@ -246,13 +240,12 @@ static void test_reservation_conflict(void **state)
 	world_end(&world);
 }
 
-static void test_close_logs_out(void **state)
+static void test_close_logs_out(void **)
 {
 	mono_t give_up = in_ms(WAIT_MS);
 	struct disk_world world;
 	char command[160];
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	snprintf(command, sizeof command,
@@ -290,11 +283,10 @@ static void secrets_write(const char *lines, mode_t mode)
 	assert_int_equal(setenv("HOLDFAST_CHAP_FILE", path, 1), 0);
 }
 
-static void test_chap(void **state)
+static void test_chap(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	NEED_TGT();
 	tgt_admin(&tgt, "--op new --mode target --tid 2 -T " TGT_TARGET ":chap");
 	tgt_admin(&tgt, "--op new --mode logicalunit --tid 2 --lun 1 -b %s/lun1", tgt.folder);
@@ -311,11 +303,10 @@ static void test_chap(void **state)
 	refuse(chap_url("hannah%wrong-secret@"), RC_CONFIG, "has a password in its URL");
 }
 
-static void test_chap_file(void **state)
+static void test_chap_file(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	NEED_TGT();
 	setenv("HOLDFAST_CHAP_FILE", "/nowhere/chap", 1);
 	refuse(chap_url("hannah@"), RC_CONFIG, "/nowhere/chap");
@@ -338,11 +329,10 @@ static void test_chap_file(void **state)
 }
 
 /* The target has to prove itself too. */
-static void test_chap_mutual(void **state)
+static void test_chap_mutual(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	NEED_TGT();
 	tgt_admin(&tgt, "--op new --mode account --user box --password boxsecret");
 	tgt_admin(&tgt, "--op bind --mode account --tid 2 --user box --outgoing");
@@ -354,12 +344,11 @@ static void test_chap_mutual(void **state)
 	unsetenv("HOLDFAST_CHAP_FILE");
 }
 
-static void test_wrong_places(void **state)
+static void test_wrong_places(void **)
 {
 	struct disk_world world;
 	char url[200];
 
-	(void)state;
 	NEED_TGT();
 	snprintf(url, sizeof url, "iscsi://127.0.0.1:%d/iqn.2026-11.test:other/1", tgt.port);
 	refuse(url, RC_CONFIG, "no such target");
@@ -373,7 +362,7 @@ static void test_wrong_places(void **state)
 	world_end(&world);
 }
 
-static void test_target_for_others(void **state)
+static void test_target_for_others(void **)
 {
 	const struct disk_options friend = { .initiator = "iqn.2026-11.test:friend" };
 	const struct disk_options foe = { .initiator = "iqn.2026-11.test:foe" };
@@ -382,7 +371,6 @@ static void test_target_for_others(void **state)
 	struct disk_world world;
 	char url[200];
 
-	(void)state;
 	NEED_TGT();
 	memset(too_long, 'x', ISCSI_NAME_BYTES);
 	tgt_admin(&tgt, "--op new --mode target --tid 3 -T " TGT_TARGET ":friends");
@@ -399,13 +387,12 @@ static void test_target_for_others(void **state)
 
 /* ---- identity ---- */
 
-static void test_one_lun_two_portals(void **state)
+static void test_one_lun_two_portals(void **)
 {
 	struct disk_world world, other, second;
 	struct disk_known known[3];
 	struct err err = { 0 };
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	open_url(&other, tgt_other_url(&tgt, 1), NULL);
@@ -427,13 +414,12 @@ static void test_one_lun_two_portals(void **state)
 	world_end(&world);
 }
 
-static void test_two_luns_one_identity(void **state)
+static void test_two_luns_one_identity(void **)
 {
 	struct disk_world world, second;
 	struct disk_known known[2];
 	struct err err = { 0 };
 
-	(void)state;
 	NEED_TGT();
 	tgt_admin(&tgt, "--op new --mode logicalunit --tid 1 --lun 5 --blocksize 4096 -b %s/lun2",
 		  tgt.folder);
@@ -454,12 +440,11 @@ static void test_two_luns_one_identity(void **state)
 
 /* ---- sessions that end ---- */
 
-static void test_same_isid_twice(void **state)
+static void test_same_isid_twice(void **)
 {
 	struct disk_world world, thief;
 	const struct told *told;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	open_lun(&thief, 1);
@@ -502,13 +487,12 @@ static void submit_write(struct disk_world *world, uint64_t token, uint64_t sect
 }
 
 /* The target goes while nothing is under way: then nothing is in doubt. */
-static void test_killed_while_idle(void **state)
+static void test_killed_while_idle(void **)
 {
 	struct disk_world world;
 	const struct told *told;
 	uint8_t data[512] = { 0 };
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	tgt_kill(&tgt);
@@ -548,12 +532,11 @@ static void write_stuck(struct disk_world *world, uint64_t token, uint64_t secto
 }
 
 /* The target goes with a write on its way: that is in doubt until a login has worked. */
-static void test_killed_under_a_write(void **state)
+static void test_killed_under_a_write(void **)
 {
 	struct disk_world world;
 	const struct told *told;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	kill(tgt.pid, SIGSTOP);
@@ -602,13 +585,12 @@ static unsigned long target_backlog(void)
 }
 
 /* The same, but it breaks before any deadline. */
-static void test_breaks_under_a_write(void **state)
+static void test_breaks_under_a_write(void **)
 {
 	mono_t give_up = in_ms(WAIT_MS);
 	struct disk_world world;
 	const struct told *told;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	kill(tgt.pid, SIGSTOP);
@@ -631,12 +613,11 @@ static void test_breaks_under_a_write(void **state)
 
 /* A target that only slept: the late answer is the true one, and the session goes on, so that no
  * registration is lost by a hiccup. */
-static void test_late_answer(void **state)
+static void test_late_answer(void **)
 {
 	struct disk_world world;
 	const struct told *told;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	kill(tgt.pid, SIGSTOP);
@@ -660,11 +641,10 @@ static void test_late_answer(void **state)
 
 /* The target hangs, we start anew, it wakes up with our old write in its socket. Once the new login
  * is answered, that write has happened or never will: a newer one is never undone by it. */
-static void test_stopped_then_reinstated(void **state)
+static void test_stopped_then_reinstated(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	for (uint8_t round = 1; round <= 10; round++) {
@@ -724,13 +704,12 @@ static void write_held(struct disk_world *world, const char *path)
 }
 
 /* S7: tgtd answers the new login while its storage still has a write of the old session. */
-static void test_write_held_by_the_storage(void **state)
+static void test_write_held_by_the_storage(void **)
 {
 	struct disk_world world, peer;
 	const struct told *told;
 	char path[PATH_MAX];
 
-	(void)state;
 	NEED_TGT();
 	tgt_restart_holding(path);
 	open_lun(&world, 1);
@@ -756,13 +735,12 @@ static void test_write_held_by_the_storage(void **state)
 	world_end(&world);
 }
 
-static void test_write_of_a_former_process(void **state)
+static void test_write_of_a_former_process(void **)
 {
 	struct disk_options options = { .follows_former = 1, .open_timeout_ms = 5000 };
 	struct disk_world world;
 	char path[PATH_MAX];
 
-	(void)state;
 	NEED_TGT();
 	tgt_restart_holding(path);
 	open_lun(&world, 1);
@@ -780,12 +758,11 @@ static void test_write_of_a_former_process(void **state)
 	world_end(&world);
 }
 
-static void test_reinstated_elsewhere(void **state)
+static void test_reinstated_elsewhere(void **)
 {
 	struct disk_world world;
 	const struct told *told;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 2);
 	tgt_admin(&tgt, "--op update --mode logicalunit --tid 1 --lun 2 --params 'scsi_id=IET     "
@@ -802,11 +779,10 @@ static void test_reinstated_elsewhere(void **state)
 	world_end(&world);
 }
 
-static void test_close_while_hung(void **state)
+static void test_close_while_hung(void **)
 {
 	struct disk_world world;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world, 1);
 	kill(tgt.pid, SIGSTOP);
@@ -841,13 +817,12 @@ static int listener(int *port)
 	return fd;
 }
 
-static void test_silent_port(void **state)
+static void test_silent_port(void **)
 {
 	const struct disk_options options = { .open_timeout_ms = 1000 };
 	char url[160];
 	int port, fd = listener(&port);
 
-	(void)state;
 	snprintf(url, sizeof url, "iscsi://127.0.0.1:%d/" TGT_TARGET "/1", port);
 	refuse_with(url, &options, RC_TIMEOUT, "no answer to the login in time");
 	close(fd);
@@ -872,7 +847,7 @@ static void *babble(void *arg)
 	return NULL;
 }
 
-static void test_babbling_port(void **state)
+static void test_babbling_port(void **)
 {
 	static const char garbage[600] = "HTTP/1.0 400 Bad Request\r\n\r\n";
 	const struct babbler babblers[] = {
@@ -881,7 +856,6 @@ static void test_babbling_port(void **state)
 		{ .says = garbage, .bytes = sizeof garbage },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof babblers / sizeof babblers[0]; i++) {
 		struct babbler babbler = babblers[i];
 		const struct disk_options options = { .open_timeout_ms = 2000 };
@@ -903,9 +877,8 @@ static void test_babbling_port(void **state)
 	}
 }
 
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	if (!tgt_is_possible())
 		return 0;
 	tgt_init(&tgt);
@@ -913,9 +886,8 @@ static int start(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	if (tgt.pid)
 		tgt_end(&tgt);
 	return 0;

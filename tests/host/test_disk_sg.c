@@ -54,14 +54,13 @@ static void fill(uint8_t *data, size_t bytes, unsigned seed)
 }
 
 /* The same LUN by three ways: one disk. */
-static void test_three_ways(void **state)
+static void test_three_ways(void **)
 {
 	struct disk_world worlds[3];
 	const char *const names[] = { disk, node, url };
 	struct disk_known known[3];
 	struct err err = { 0 };
 
-	(void)state;
 	NEED_SCSI();
 	for (size_t i = 0; i < 3; i++) {
 		const struct disk_facts *facts;
@@ -85,13 +84,12 @@ static void test_three_ways(void **state)
 		world_end(&worlds[i]);
 }
 
-static void test_write_here_read_there(void **state)
+static void test_write_here_read_there(void **)
 {
 	static uint8_t data[DISK_BYTES_MAX];
 	struct disk_world block, generic, remote;
 	uint64_t last;
 
-	(void)state;
 	NEED_SCSI();
 	open_disk(&block, disk, NULL);
 	open_disk(&generic, node, NULL);
@@ -118,13 +116,12 @@ static void test_write_here_read_there(void **state)
 	world_end(&block);
 }
 
-static void test_commands(void **state)
+static void test_commands(void **)
 {
 	static const uint8_t ready[6], nonsense[6] = { 0xff };
 	static const uint8_t inquiry[6] = { 0x12, 0, 0, 0, 255 };
 	const char *const names[] = { disk, node };
 
-	(void)state;
 	NEED_SCSI();
 	for (size_t i = 0; i < 2; i++) {
 		struct disk_world world;
@@ -147,7 +144,7 @@ static void test_commands(void **state)
 
 /* Another nexus reserves the LUN: the conflict comes as what it is, for a write and for a command;
  * and the release as a unit attention, which is passed up. */
-static void test_reservation_conflict(void **state)
+static void test_reservation_conflict(void **)
 {
 	static const uint8_t reg[10] = { 0x5f, 0x06, [8] = 24 };
 	static const uint8_t reserve[10] = { 0x5f, 0x01, 0x03, [8] = 24 };
@@ -156,7 +153,6 @@ static void test_reservation_conflict(void **state)
 	const char *const names[] = { disk, node };
 	struct disk_world holder;
 
-	(void)state;
 	NEED_SCSI();
 	open_disk(&holder, url, NULL);
 	for (size_t i = 0; i < 2; i++) {
@@ -182,7 +178,7 @@ static void test_reservation_conflict(void **state)
 	world_end(&holder);
 }
 
-static void test_registered_then_cleared(void **state)
+static void test_registered_then_cleared(void **)
 {
 	static const uint8_t reg[10] = { 0x5f, 0x06, [8] = 24 };
 	static const uint8_t clear[10] = { 0x5f, 0x03, [8] = 24 };
@@ -190,7 +186,6 @@ static void test_registered_then_cleared(void **state)
 	struct disk_world world, remote;
 	const struct told *told;
 
-	(void)state;
 	NEED_SCSI();
 	open_disk(&world, node, NULL);
 	open_disk(&remote, url, NULL);
@@ -224,14 +219,13 @@ static int partition_set(const char *name, int operation, long long start, long 
 }
 
 /* Sector 0 of a partition must not become sector 0 of the disk. */
-static void test_partition(void **state)
+static void test_partition(void **)
 {
 	mono_t give_up = in_ms(WAIT_MS);
 	struct disk_world world, whole;
 	uint8_t data[512], before[512];
 	char name[64];
 
-	(void)state;
 	NEED_SCSI();
 	assert_int_equal(partition_set(disk, BLKPG_ADD_PARTITION, 1 << 20, 1 << 20), 0);
 	snprintf(name, sizeof name, "%s1", disk);
@@ -254,13 +248,12 @@ static void test_partition(void **state)
 	assert_int_equal(partition_set(disk, BLKPG_DEL_PARTITION, 0, 0), 0);
 }
 
-static void test_read_only(void **state)
+static void test_read_only(void **)
 {
 	const struct disk_options options = { .read_only = 1 };
 	static const uint8_t read_keys[10] = { 0x5e, 0, [8] = 64 };
 	const char *const names[] = { disk, node };
 
-	(void)state;
 	NEED_SCSI();
 	for (size_t i = 0; i < 2; i++) {
 		struct disk_world world;
@@ -276,7 +269,7 @@ static void test_read_only(void **state)
 }
 
 /* The last test: the kernel forgets the disk while it is open. */
-static void test_taken_away(void **state)
+static void test_taken_away(void **)
 {
 	const char *const names[] = { disk, node };
 	struct disk_world worlds[2];
@@ -284,7 +277,6 @@ static void test_taken_away(void **state)
 	char path[64];
 	int fd;
 
-	(void)state;
 	NEED_SCSI();
 	for (size_t i = 0; i < 2; i++)
 		open_disk(&worlds[i], names[i], NULL);

@@ -32,9 +32,8 @@ enum { LARGE_BYTES = 256 * 1024 };
 
 static char folder[64], path[80], large[LARGE_BYTES];
 
-static int setup(void **state)
+static int setup(void **)
 {
-	(void)state;
 	snprintf(folder, sizeof folder, "/tmp/holdfast-file-XXXXXX");
 	if (!mkdtemp(folder))
 		return -1;
@@ -43,11 +42,10 @@ static int setup(void **state)
 	return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
 	char command[128];
 
-	(void)state;
 	snprintf(command, sizeof command, "rm -rf %s", folder);
 	return system(command);
 }
@@ -78,11 +76,10 @@ static int names_count(void)
 	return count;
 }
 
-static void replaced(void **state)
+static void replaced(void **)
 {
 	struct stat status;
 
-	(void)state;
 	assert_int_equal(file_replace(path, "old\n", 4), 0);
 	assert_content("old\n");
 	assert_int_equal(stat(path, &status), 0);
@@ -92,21 +89,19 @@ static void replaced(void **state)
 	assert_int_equal(names_count(), 1);
 }
 
-static void in_this_folder(void **state)
+static void in_this_folder(void **)
 {
-	(void)state;
 	assert_int_equal(chdir(folder), 0);
 	assert_int_equal(file_replace("state", "old", 3), 0);
 	assert_content("old");
 	assert_int_equal(chdir("/"), 0);
 }
 
-static void link_is_not_followed(void **state)
+static void link_is_not_followed(void **)
 {
 	char target[128];
 	struct stat status;
 
-	(void)state;
 	snprintf(target, sizeof target, "%s/target", folder);
 	assert_int_equal(symlink(target, path), 0);
 	assert_int_equal(file_replace(path, "old", 3), 0);
@@ -129,12 +124,11 @@ static void full_disk_body(void)
 	_exit(names_count() == 1 ? 0 : 3);
 }
 
-static void full_disk_leaves_the_old_file(void **state)
+static void full_disk_leaves_the_old_file(void **)
 {
 	pid_t child = fork();
 	int status;
 
-	(void)state;
 	if (child == 0)
 		full_disk_body();
 	assert_int_equal(waitpid(child, &status, 0), child);
@@ -145,13 +139,12 @@ static void full_disk_leaves_the_old_file(void **state)
 }
 
 /* The kernel kills the writer after the first part of the new content. */
-static void writer_killed_in_the_middle(void **state)
+static void writer_killed_in_the_middle(void **)
 {
 	struct rlimit limit = { .rlim_cur = 4096, .rlim_max = 4096 };
 	pid_t child;
 	int status;
 
-	(void)state;
 	assert_int_equal(file_replace(path, "old", 3), 0);
 	child = fork();
 	if (child == 0) {
@@ -172,14 +165,13 @@ static void writer_killed_in_the_middle(void **state)
 }
 
 /* Whoever reads while others write sees one whole content. */
-static void writers_at_once(void **state)
+static void writers_at_once(void **)
 {
 	enum { WRITERS = 4, ROUNDS = 20, BYTES = 20000 };
 	pid_t children[WRITERS];
 	static char text[BYTES + 2];
 	int running = WRITERS, status;
 
-	(void)state;
 	assert_int_equal(file_replace(path, large, BYTES), 0);
 	for (int i = 0; i < WRITERS; i++) {
 		children[i] = fork();
@@ -203,11 +195,10 @@ static void writers_at_once(void **state)
 	assert_int_equal(names_count(), 1);
 }
 
-static void created_once(void **state)
+static void created_once(void **)
 {
 	int at = open(folder, O_RDONLY | O_DIRECTORY), fd;
 
-	(void)state;
 	fd = file_create(at, "state", "old", 3);
 	assert_true(fd >= 0);
 	close(fd);
@@ -218,12 +209,11 @@ static void created_once(void **state)
 	close(at);
 }
 
-static void folders_made(void **state)
+static void folders_made(void **)
 {
 	struct stat status;
 	char deep[128];
 
-	(void)state;
 	snprintf(deep, sizeof deep, "%s/a/b/c", folder);
 	assert_int_equal(folder_make_for(deep, 0700), 0);
 	assert_int_equal(access(deep, F_OK), -1);
@@ -240,11 +230,10 @@ static void folders_made(void **state)
 	assert_int_equal(errno, ENOTDIR);
 }
 
-static void read_what_is_there(void **state)
+static void read_what_is_there(void **)
 {
 	char text[4];
 
-	(void)state;
 	assert_int_equal(file_read(path, text, sizeof text), -1);
 	assert_int_equal(errno, ENOENT);
 	assert_string_equal(text, "");
@@ -255,9 +244,8 @@ static void read_what_is_there(void **state)
 	assert_int_equal(errno, EISDIR);
 }
 
-static void folders_are_told_apart(void **state)
+static void folders_are_told_apart(void **)
 {
-	(void)state;
 	assert_false(folder_notes_agree("inode 2 born 1.0", "inode 2 born 2.0"));
 	assert_false(folder_notes_agree("inode 2", "inode 21 born 1.0"));
 	assert_true(folder_notes_agree("inode 2\n", "inode 2 born 1.0"));

@@ -41,9 +41,8 @@ static void begin(void)
 	}
 }
 
-static int end(void **state)
+static int end(void **)
 {
-	(void)state;
 	if (child > 0) {
 		kill(child, SIGKILL);
 		waitpid(child, NULL, 0);
@@ -53,9 +52,8 @@ static int end(void **state)
 	return 0;
 }
 
-static void a_group_with_a_process_does_not_close(void **state)
+static void a_group_with_a_process_does_not_close(void **)
 {
-	(void)state;
 	begin();
 	assert_int_equal(group_enter(name, child), 0);
 	assert_false(group_close(name));
@@ -74,13 +72,12 @@ static int folder_open(void)
 	return openat(fsmount(context, 0, 0), path, O_RDONLY | O_DIRECTORY);
 }
 
-static void the_groups_of_a_container_are_part_of_it(void **state)
+static void the_groups_of_a_container_are_part_of_it(void **)
 {
 	static const char *const folders[] = { "empty", "a", "a/.b" };
 	int all, status, is_seen, is_closed;
 	pid_t inner;
 
-	(void)state;
 	begin();
 	all = folder_open();
 	for (int i = 0; i < 3; i++)
@@ -101,20 +98,18 @@ static void the_groups_of_a_container_are_part_of_it(void **state)
 }
 
 /* A look at its list of processes would miss one that is just arriving. */
-static void nothing_enters_a_closed_group(void **state)
+static void nothing_enters_a_closed_group(void **)
 {
-	(void)state;
 	begin();
 	assert_true(group_close(name));
 	assert_int_not_equal(group_enter(name, child), 0);
 }
 
 /* It would keep the group of version 2, which nothing names after the removal. */
-static void who_was_refused_is_in_no_new_group(void **state)
+static void who_was_refused_is_in_no_new_group(void **)
 {
 	char path[32], groups[8192];
 
-	(void)state;
 	begin();
 	assert_true(group_close(name));
 	assert_int_not_equal(group_enter(name, child), 0);
@@ -124,13 +119,12 @@ static void who_was_refused_is_in_no_new_group(void **state)
 }
 
 /* S1 */
-static void a_group_that_cannot_be_read_does_not_look_empty(void **state)
+static void a_group_that_cannot_be_read_does_not_look_empty(void **)
 {
 	struct rlimit limit;
 	enum group_left left;
 	int looks_empty;
 
-	(void)state;
 	begin();
 	assert_true(group_looks_empty(name));
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);

@@ -55,14 +55,13 @@ static void tgtd_answer(const struct iscsi_command *command)
 	send(process_end, data, answer.bytes, MSG_NOSIGNAL);
 }
 
-static void *process_main(void *unused)
+static void *process_main(void *)
 {
 	static uint8_t data[DISK_BYTES_MAX];
 	struct iscsi_start start;
 	struct iscsi_command command;
 	char byte;
 
-	(void)unused;
 	if (recv(process_end, &start, sizeof start, MSG_WAITALL) == sizeof start &&
 	    send(process_end, &script.login, sizeof script.login, MSG_NOSIGNAL) > 0 &&
 	    recv(process_end, &command, sizeof command, MSG_WAITALL) == sizeof command) {
@@ -81,12 +80,10 @@ static void *process_main(void *unused)
 	return NULL;
 }
 
-int iscsi_process_start(struct iscsi_process *process, const char *name, struct err *err)
+int iscsi_process_start(struct iscsi_process *process, const char *, struct err *)
 {
 	int ends[2];
 
-	(void)name;
-	(void)err;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
 	process->fd = ends[0];
 	process_end = ends[1];
@@ -128,11 +125,10 @@ static void script_begin(void)
 	script.inquiry_bytes = sizeof script.inquiry;
 }
 
-static void test_words(void **state)
+static void test_words(void **)
 {
 	struct err err;
 
-	(void)state;
 	script_begin();
 	memset(&script.login.lost, 'x', sizeof script.login.lost);
 	memcpy(script.login.lost.text, "\033[2Jred", 7);
@@ -148,9 +144,8 @@ static void test_words(void **state)
 	assert_int_equal(refused().rc, RC_AUTH);
 }
 
-static void test_lengths(void **state)
+static void test_lengths(void **)
 {
-	(void)state;
 	script_begin();
 	script.inquiry.bytes = UINT32_MAX;
 	script.data_bytes = DISK_BYTES_MAX;
@@ -163,9 +158,8 @@ static void test_lengths(void **state)
 }
 
 /* It says half of it and no more: the deadline holds. */
-static void test_half_an_answer(void **state)
+static void test_half_an_answer(void **)
 {
-	(void)state;
 	script_begin();
 	script.inquiry_bytes = 5;
 	assert_int_equal(refused().rc, RC_TIMEOUT);
@@ -176,7 +170,7 @@ static void test_half_an_answer(void **state)
 }
 
 /* S7: only "function complete" shows that the former writes have ended. */
-static void test_reset_fails(void **state)
+static void test_reset_fails(void **)
 {
 	static const struct iscsi_answer resets[] = { { .status = 0 },
 						      { .status = 5 },
@@ -185,7 +179,6 @@ static void test_reset_fails(void **state)
 					      .follows_former = 1,
 					      .open_timeout_ms = 60000 };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof resets / sizeof *resets; i++) {
 		struct disk_world world;
 		struct err err = { 0 };

@@ -149,7 +149,7 @@ static void attention_take(struct disk_world *world)
 
 /* ---- what it may ---- */
 
-static void test_has_no_rights(void **state)
+static void test_has_no_rights(void **)
 {
 	static const char *const lines[] = { "\nUid:\t65533\t65533\t65533\t65533\n",
 					     "\nGid:\t65533\t65533\t65533\t65533\n",
@@ -165,7 +165,6 @@ static void test_has_no_rights(void **state)
 	char text[4096];
 	pid_t pid;
 
-	(void)state;
 	NEED_TGT();
 	if (IS_SANITIZED)
 		skip();
@@ -216,14 +215,13 @@ static int memory_has(pid_t pid, const char *text)
 	return found;
 }
 
-static void test_forgets_passwords(void **state)
+static void test_forgets_passwords(void **)
 {
 	struct disk_world world;
 	struct err err = { 0 };
 	char path[128], url[200];
 	int fd;
 
-	(void)state;
 	NEED_TGT();
 	if (IS_SANITIZED)
 		skip();
@@ -268,13 +266,12 @@ static unsigned connections_count(void)
 }
 
 /* A connection that outlives its process would deliver a write when the network is back, at any later time. */
-static void test_connection_ends_with_it(void **state)
+static void test_connection_ends_with_it(void **)
 {
 	mono_t give_up = in_ms(WAIT_MS);
 	struct disk_world world;
 	unsigned left;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world);
 	assert_true(connections_count() > 0);
@@ -289,13 +286,12 @@ static void test_connection_ends_with_it(void **state)
 	assert_int_equal(left, 0);
 }
 
-static void test_killed_while_idle(void **state)
+static void test_killed_while_idle(void **)
 {
 	mono_t give_up = in_ms(WAIT_MS);
 	struct disk_world world;
 	const struct told *told;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world);
 	kill(session_pid(), SIGKILL);
@@ -313,12 +309,11 @@ static void test_killed_while_idle(void **state)
 }
 
 /* What it had sent may still be done, until the next login. */
-static void test_killed_under_a_write(void **state)
+static void test_killed_under_a_write(void **)
 {
 	struct disk_world world;
 	const struct told *told;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world);
 	kill(tgt.pid, SIGSTOP);
@@ -343,13 +338,12 @@ static void test_killed_under_a_write(void **state)
 }
 
 /* Deadlines hold, and the late answer is the true one. */
-static void test_stopped(void **state)
+static void test_stopped(void **)
 {
 	struct disk_world world;
 	const struct told *told;
 	pid_t pid;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world);
 	pid = session_pid();
@@ -365,13 +359,12 @@ static void test_stopped(void **state)
 }
 
 /* It stands still for good: a new session takes another, and so does the end. */
-static void test_stopped_for_good(void **state)
+static void test_stopped_for_good(void **)
 {
 	struct disk_world world;
 	const struct told *told;
 	pid_t pid;
 
-	(void)state;
 	NEED_TGT();
 	open_lun(&world);
 	pid = session_pid();
@@ -391,13 +384,12 @@ static void test_stopped_for_good(void **state)
 }
 
 /* A login that was not answered in time is a lost session, and no late command: another login helps. */
-static void test_login_too_late(void **state)
+static void test_login_too_late(void **)
 {
 	const struct disk_options options = { .open_timeout_ms = 1000 };
 	struct disk_world world;
 	struct err err = { 0 };
 
-	(void)state;
 	NEED_TGT();
 	world_init(&world);
 	assert_int_equal(world_open(&world, tgt_url(&tgt, 1), &options, &err), 0);
@@ -411,9 +403,8 @@ static void test_login_too_late(void **state)
 	world_end(&world);
 }
 
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	if (tgt_is_possible()) {
 		tgt_init(&tgt);
 		tgt_export(&tgt, 1);
@@ -421,9 +412,8 @@ static int start(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	if (tgt.pid)
 		tgt_end(&tgt);
 	return 0;

@@ -32,9 +32,8 @@ static void refused(const char *line, int rc, const char *text)
 	assert_null(request.op);
 }
 
-static void test_good(void **state)
+static void test_good(void **)
 {
-	(void)state;
 	assert_int_equal(take("{\"v\":1,\"id\":7,\"op\":\"status\",\"more\":[1]}"), 0);
 	assert_int_equal(request.id, 7);
 	assert_string_equal(request.op, "status");
@@ -47,7 +46,7 @@ static void test_good(void **state)
 	json_decref(request.object);
 }
 
-static void test_no_json(void **state)
+static void test_no_json(void **)
 {
 	static const char *const lines[] = { "",
 					     "x",
@@ -61,24 +60,21 @@ static void test_no_json(void **state)
 					     "{\"op\":\"\\u0000\",\"v\":1,\"id\":1}",
 					     "{\"v\":1,\"id\":1,\"op\":\"x\"} {}" };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++)
 		refused(lines[i], RC_PROTOCOL, "is no JSON");
 	refused("[]", RC_PROTOCOL, "is no JSON object");
 }
 
-static void test_nul_byte(void **state)
+static void test_nul_byte(void **)
 {
 	static const char line[] = "{\"v\":1,\0\"id\":1,\"op\":\"x\"}";
 
-	(void)state;
 	assert_int_equal(rpc_request_read(line, sizeof line - 1, &request, &err), RC_PROTOCOL);
 	assert_null(request.object);
 }
 
-static void test_head(void **state)
+static void test_head(void **)
 {
-	(void)state;
 	refused("{}", RC_PROTOCOL, "has no version");
 	refused("{\"v\":\"1\",\"id\":1,\"op\":\"x\"}", RC_PROTOCOL, "has no version");
 	refused("{\"v\":2,\"id\":5,\"op\":\"x\"}", RC_UNSUPPORTED, "protocol version 2");
@@ -96,11 +92,10 @@ static void test_head(void **state)
 		"has no \"op\"");
 }
 
-static void test_long_and_deep(void **state)
+static void test_long_and_deep(void **)
 {
 	char *line = malloc(RPC_LINE_MAX + 1);
 
-	(void)state;
 	assert_non_null(line);
 	memset(line, '[', RPC_LINE_MAX);
 	line[RPC_LINE_MAX] = '\0';
@@ -110,12 +105,11 @@ static void test_long_and_deep(void **state)
 	free(line);
 }
 
-static void test_members(void **state)
+static void test_members(void **)
 {
 	const char *text = "as before";
 	int64_t number = 42;
 
-	(void)state;
 	assert_int_equal(take("{\"v\":1,\"id\":1,\"op\":\"x\",\"t\":\"word\",\"n\":5,\"big\":"
 			      "9223372036854775807,\"real\":5.0,\"none\":null}"),
 			 0);

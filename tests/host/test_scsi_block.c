@@ -119,12 +119,11 @@ static void do_capacity(const struct device *device, const struct scsi_command *
 	}
 }
 
-static void transport(void *context, const struct scsi_command *command, mono_t until,
+static void transport(void *context, const struct scsi_command *command, mono_t,
 		      struct disk_result *result)
 {
 	struct device *device = context;
 
-	(void)until;
 	assert_true(device->count < LOG_MAX);
 	device->log[device->count++] = *command;
 	if (mono_is_never(result->submitted_at))
@@ -188,14 +187,13 @@ static int open_device(struct device *device, struct scsi_unit *unit, struct dis
 
 /* ---- opening ---- */
 
-static void test_ordinary(void **state)
+static void test_ordinary(void **)
 {
 	struct device device = ordinary;
 	struct disk_facts facts;
 	struct scsi_unit unit;
 	struct err err;
 
-	(void)state;
 	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
 	assert_string_equal(facts.id, "naa.5001020304050607");
 	assert_string_equal(facts.vendor, "ACME");
@@ -207,7 +205,7 @@ static void test_ordinary(void **state)
 	assert_int_equal(device.count, 4);
 }
 
-static void test_old_device(void **state)
+static void test_old_device(void **)
 {
 	struct device device = { .sectors = 100,
 				 .sector_bytes = 4096,
@@ -219,7 +217,6 @@ static void test_old_device(void **state)
 	struct scsi_unit unit;
 	struct err err;
 
-	(void)state;
 	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
 	assert_string_equal(facts.id, "serial.ACME_Disk_S7");
 	assert_int_equal(facts.sectors, 100);
@@ -232,7 +229,7 @@ static void test_old_device(void **state)
 }
 
 /* S12: the target puts a copy behind the path. */
-static void test_unit_is_swapped(void **state)
+static void test_unit_is_swapped(void **)
 {
 	struct device device = {
 		.sectors = 100, .sector_bytes = 512, .lacks_page_83 = 1, .serial = '7'
@@ -247,7 +244,6 @@ static void test_unit_is_swapped(void **state)
 	struct scsi_unit unit;
 	struct err err;
 
-	(void)state;
 	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
 	device.serial = '8';
 	device.attentions = 1;
@@ -265,7 +261,7 @@ static void test_unit_is_swapped(void **state)
 }
 
 /* Another attention than a reset is passed up. The next request asks for the identity. */
-static void test_unit_is_swapped_without_a_reset(void **state)
+static void test_unit_is_swapped_without_a_reset(void **)
 {
 	struct device device = {
 		.sectors = 100, .sector_bytes = 512, .lacks_page_83 = 1, .serial = '7'
@@ -280,7 +276,6 @@ static void test_unit_is_swapped_without_a_reset(void **state)
 	struct scsi_unit unit;
 	struct err err;
 
-	(void)state;
 	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
 	device.serial = '8';
 	device.fail_at = device.count + 1;
@@ -294,7 +289,7 @@ static void test_unit_is_swapped_without_a_reset(void **state)
 	}
 }
 
-static void test_resets_cost_no_request(void **state)
+static void test_resets_cost_no_request(void **)
 {
 	uint8_t data[512] = { 0 };
 	const struct disk_job job = {
@@ -306,7 +301,6 @@ static void test_resets_cost_no_request(void **state)
 	struct scsi_unit unit;
 	struct err err;
 
-	(void)state;
 	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
 	device.attentions = 3;
 	disk_result_init(&result);
@@ -320,7 +314,7 @@ static void test_resets_cost_no_request(void **state)
 	assert_int_equal(result.rc, RC_BUSY);
 }
 
-static void test_no_write_after_a_late_identity(void **state)
+static void test_no_write_after_a_late_identity(void **)
 {
 	uint8_t data[512] = { 0 };
 	const struct disk_job job = {
@@ -332,7 +326,6 @@ static void test_no_write_after_a_late_identity(void **state)
 	struct scsi_unit unit;
 	struct err err;
 
-	(void)state;
 	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
 	unit.identify_at = clock_now();
 	disk_result_init(&result);
@@ -341,14 +334,13 @@ static void test_no_write_after_a_late_identity(void **state)
 	assert_int_equal(device.log[device.count - 1].cdb[0], 0x12);
 }
 
-static void test_header_of_another_page(void **state)
+static void test_header_of_another_page(void **)
 {
 	struct device device = ordinary;
 	struct disk_facts facts;
 	struct scsi_unit unit;
 	struct err err;
 
-	(void)state;
 	device.lacks_caching_page = 1;
 	device.is_protected = 1;
 	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
@@ -357,14 +349,13 @@ static void test_header_of_another_page(void **state)
 	assert_true(unit.has_cache);
 }
 
-static void test_attentions_at_opening(void **state)
+static void test_attentions_at_opening(void **)
 {
 	struct device device = ordinary;
 	struct disk_facts facts;
 	struct scsi_unit unit;
 	struct err err;
 
-	(void)state;
 	device.attentions = 3;
 	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
 	assert_int_equal(device.count, 7);
@@ -373,14 +364,13 @@ static void test_attentions_at_opening(void **state)
 	assert_int_equal(open_device(&device, &unit, &facts, &err), RC_BUSY);
 }
 
-static void test_odd_sectors(void **state)
+static void test_odd_sectors(void **)
 {
 	struct device device = ordinary;
 	struct disk_facts facts;
 	struct scsi_unit unit;
 	struct err err;
 
-	(void)state;
 	device.sector_bytes = 520;
 	assert_int_equal(open_device(&device, &unit, &facts, &err), RC_UNSUPPORTED);
 	assert_non_null(strstr(err.text, "520"));
@@ -389,9 +379,8 @@ static void test_odd_sectors(void **state)
 }
 
 /* Whatever goes wrong at whatever step: an error with a text, and no answer is no answer. */
-static void test_each_step_fails(void **state)
+static void test_each_step_fails(void **)
 {
-	(void)state;
 	for (size_t at = 1; at <= 4; at++) {
 		struct device device = ordinary;
 		struct disk_facts facts;
@@ -413,14 +402,13 @@ static void test_each_step_fails(void **state)
 
 /* A reserved disk whose target lets us read no modes is opened all the same: it is for us to throw
  * the holder out. */
-static void test_modes_reserved(void **state)
+static void test_modes_reserved(void **)
 {
 	struct device device = ordinary;
 	struct disk_facts facts;
 	struct scsi_unit unit;
 	struct err err;
 
-	(void)state;
 	device.fail_at = 4;
 	device.status = SCSI_RESERVATION_CONFLICT;
 	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
@@ -453,11 +441,10 @@ static struct disk_result run(struct device *device, const struct device *like, 
 	return result;
 }
 
-static void test_durable_writes(void **state)
+static void test_durable_writes(void **)
 {
 	struct device device, like = ordinary;
 
-	(void)state;
 	/* With FUA */
 	assert_int_equal(run(&device, &like, DISK_WRITE, 0x010203, 512).rc, 0);
 	assert_int_equal(device.count, 1);
@@ -487,12 +474,11 @@ static void test_durable_writes(void **state)
 	assert_int_equal(device.log[0].cdb[0], 0x35);
 }
 
-static void test_long_addresses(void **state)
+static void test_long_addresses(void **)
 {
 	struct device device;
 	struct disk_result result;
 
-	(void)state;
 	result = run(&device, &ordinary, DISK_READ, UINT32_MAX - 1, 512);
 	assert_int_equal(result.rc, 0);
 	assert_int_equal(device.log[0].cdb[0], 0x28);
@@ -507,14 +493,13 @@ static void test_long_addresses(void **state)
 			    "\x8a\x08\x00\x00\x00\x12\x34\x56\x78\x9a\x00\x00\x00\x02\x00\x00", 16);
 }
 
-static void test_in_pieces(void **state)
+static void test_in_pieces(void **)
 {
 	struct device device;
 	struct disk_result result;
 	uint64_t next = 100;
 	uint8_t *data = buffer;
 
-	(void)state;
 	result = run(&device, &ordinary, DISK_READ, 100, DISK_BYTES_MAX);
 	assert_int_equal(result.rc, 0);
 	assert_int_equal(result.bytes, DISK_BYTES_MAX);
@@ -528,12 +513,11 @@ static void test_in_pieces(void **state)
 	assert_ptr_equal(data, buffer + DISK_BYTES_MAX);
 }
 
-static void test_a_piece_fails(void **state)
+static void test_a_piece_fails(void **)
 {
 	struct device device, like = ordinary;
 	struct disk_result result;
 
-	(void)state;
 	like.fail_at = 3;
 	like.status = SCSI_CHECK_CONDITION;
 	like.key = 3;
@@ -547,7 +531,7 @@ static void test_a_piece_fails(void **state)
 }
 
 /* The caller was told of a timeout: the rest of the write is not sent behind it. */
-static void test_deadline_between_pieces(void **state)
+static void test_deadline_between_pieces(void **)
 {
 	const struct disk_job job = {
 		.op = DISK_WRITE, .deadline = clock_now(), .bytes = DISK_BYTES_MAX, .data = buffer
@@ -561,23 +545,21 @@ static void test_deadline_between_pieces(void **state)
 				  .has_fua = 1 };
 	struct disk_result result;
 
-	(void)state;
 	disk_result_init(&result);
 	scsi_unit_exec(&unit, &job, &result);
 	assert_int_equal(result.rc, RC_TIMEOUT);
 	assert_int_equal(device.count, 1);
 }
 
-static void test_short_read(void **state)
+static void test_short_read(void **)
 {
 	struct device device, like = ordinary;
 
-	(void)state;
 	like.short_by = 1;
 	assert_int_equal(run(&device, &like, DISK_READ, 0, 512).rc, RC_PROTOCOL);
 }
 
-static void test_meanings(void **state)
+static void test_meanings(void **)
 {
 	static const struct {
 		uint8_t status, key, asc;
@@ -598,7 +580,6 @@ static void test_meanings(void **state)
 		{ SCSI_CHECK_CONDITION, 11, 0x00, RC_BUSY },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		struct device device, like = ordinary;
 		struct disk_result result;
@@ -616,12 +597,11 @@ static void test_meanings(void **state)
 }
 
 /* No answer to a write leaves it in doubt, no answer to a read does not. */
-static void test_no_answer(void **state)
+static void test_no_answer(void **)
 {
 	struct device device, like = ordinary;
 	struct disk_result result;
 
-	(void)state;
 	like.fail_at = 1;
 	like.rc = RC_UNREACHABLE;
 	result = run(&device, &like, DISK_WRITE, 0, 512);
@@ -634,7 +614,7 @@ static void test_no_answer(void **state)
 }
 
 /* A command of the caller's own is carried as it is, and so is its answer. */
-static void test_own_commands(void **state)
+static void test_own_commands(void **)
 {
 	struct device device = ordinary;
 	struct scsi_unit unit = {
@@ -649,7 +629,6 @@ static void test_own_commands(void **state)
 				      .data = buffer };
 	struct disk_result result;
 
-	(void)state;
 	device.attentions = 1;
 	disk_result_init(&result);
 	scsi_unit_exec(&unit, &job, &result);

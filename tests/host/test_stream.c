@@ -58,9 +58,8 @@ static void ended(struct stream *stream, const struct err *err)
 	((struct side *)stream_context(stream))->rc = err->rc;
 }
 
-static int key_find(void *context, const char *label, uint8_t key[STREAM_KEY_BYTES])
+static int key_find(void *, const char *label, uint8_t key[STREAM_KEY_BYTES])
 {
-	(void)context;
 	memcpy(key, right, sizeof right);
 	return strcmp(label, "known") == 0 ? 0 : -1;
 }
@@ -68,11 +67,10 @@ static int key_find(void *context, const char *label, uint8_t key[STREAM_KEY_BYT
 static const struct stream_service echo = { STREAM_COMMANDS, 1,	    sizeof text, opened,
 					    message,	     ended, key_find };
 
-static int begin(void **state)
+static int begin(void **)
 {
 	struct err err;
 
-	(void)state;
 	alarm(200);
 	memset(text, 'x', sizeof text);
 	caller = called = (struct side){ 0 };
@@ -83,9 +81,8 @@ static int begin(void **state)
 	return stream_listen(&listener, &loop, &echo, "127.0.0.1", &target.port, &called, &err);
 }
 
-static int end(void **state)
+static int end(void **)
 {
-	(void)state;
 	stream_listener_close(listener);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	return uv_loop_close(&loop);
@@ -111,11 +108,10 @@ static int stranger(const void *data, size_t bytes)
 	return fd;
 }
 
-static void one_good_address_is_enough(void **state)
+static void one_good_address_is_enough(void **)
 {
 	struct stream *stream;
 
-	(void)state;
 	target.hosts[0] = "127.0.0.2";
 	target.hosts[3] = "localhost";
 	stream = call(&echo);
@@ -126,13 +122,12 @@ static void one_good_address_is_enough(void **state)
 	stream_close(stream);
 }
 
-static void a_shunned_address_is_the_last_choice(void **state)
+static void a_shunned_address_is_the_last_choice(void **)
 {
 	struct stream_listener *second;
 	struct stream *stream;
 	struct err err;
 
-	(void)state;
 	assert_int_equal(
 		stream_listen(&second, &loop, &echo, "127.0.0.2", &target.port, &called, &err), 0);
 	target.hosts[1] = "127.0.0.2";
@@ -150,11 +145,10 @@ static void a_shunned_address_is_the_last_choice(void **state)
 	stream_listener_close(second);
 }
 
-static void what_was_sent_before_the_close_arrives(void **state)
+static void what_was_sent_before_the_close_arrives(void **)
 {
 	struct stream *stream = call(&echo);
 
-	(void)state;
 	for (int i = 0; i < 4; i++)
 		stream_send(stream, text, sizeof text);
 	stream_close(stream);
@@ -163,11 +157,10 @@ static void what_was_sent_before_the_close_arrives(void **state)
 	assert_int_equal(caller.messages, 0);
 }
 
-static void each_refusal_has_its_cause(void **state)
+static void each_refusal_has_its_cause(void **)
 {
 	struct stream_service other = echo;
 
-	(void)state;
 	other.version++;
 	call(&other);
 	assert_int_equal(caller.rc, RC_UNSUPPORTED);
@@ -187,24 +180,22 @@ static void each_refusal_has_its_cause(void **state)
 	assert_int_equal(called.opened, 0);
 }
 
-static void a_listener_must_prove_the_key(void **state)
+static void a_listener_must_prove_the_key(void **)
 {
 	struct stream *stream = stream_connect(&loop, &echo, &target, &caller);
 
-	(void)state;
 	UNTIL(stream->connections->has_hello);
 	stream->key[0]++;
 	UNTIL(caller.rc || caller.opened);
 	assert_int_equal(caller.rc, RC_AUTH);
 }
 
-static void a_replay_opens_nothing(void **state)
+static void a_replay_opens_nothing(void **)
 {
 	struct stream *stream = call(&echo);
 	int fd = stranger(stream->connections->hello, STREAM_GREETING_BYTES);
 	uint8_t answer[STREAM_GREETING_BYTES];
 
-	(void)state;
 	assert_int_equal(write(fd, stream->connections->greeting, sizeof answer), sizeof answer);
 	while (called.opened < 2 && recv(fd, answer, sizeof answer, MSG_DONTWAIT) != 0)
 		turn();
@@ -213,11 +204,10 @@ static void a_replay_opens_nothing(void **state)
 	assert_in_range(called.opened, 0, 1);
 }
 
-static void forged_and_long_frames_end_the_stream(void **state)
+static void forged_and_long_frames_end_the_stream(void **)
 {
 	static const uint8_t frames[2][22] = { { 1 }, { 0, 0, 0, 1 } };
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		const struct stream *stream = call(&echo);
 
@@ -229,11 +219,10 @@ static void forged_and_long_frames_end_the_stream(void **state)
 	}
 }
 
-static void silence_ends_the_stream(void **state)
+static void silence_ends_the_stream(void **)
 {
 	struct stream *stream;
 
-	(void)state;
 	target.timeout_ms = 300;
 	do
 		stream = call(&echo);
@@ -243,13 +232,12 @@ static void silence_ends_the_stream(void **state)
 	assert_int_equal(called.rc, RC_TIMEOUT);
 }
 
-static void strangers_lock_nobody_out(void **state)
+static void strangers_lock_nobody_out(void **)
 {
 	struct stream *first = call(&echo), *second;
 	int fds[STRANGERS], kept = 0;
 	char answer[STREAM_GREETING_BYTES];
 
-	(void)state;
 	for (int i = 0; i < STRANGERS; i++)
 		fds[i] = stranger(first->connections->hello, i % 2 ? 1 : STREAM_GREETING_BYTES);
 	second = call(&echo);
@@ -266,7 +254,7 @@ static void strangers_lock_nobody_out(void **state)
 	stream_close(second);
 }
 
-static void a_late_hello_is_taken_beside_replayed_ones(void **state)
+static void a_late_hello_is_taken_beside_replayed_ones(void **)
 {
 	struct stream *first = call(&echo);
 	const uint8_t *hello = first->connections->hello;
@@ -274,7 +262,6 @@ static void a_late_hello_is_taken_beside_replayed_ones(void **state)
 	int fds[STRANGERS + 1], late = -1;
 	ssize_t got;
 
-	(void)state;
 	for (int i = 0; i <= STRANGERS; i++) {
 		if (i == STRANGERS)
 			late = stranger(hello, 1);

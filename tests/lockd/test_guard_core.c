@@ -60,18 +60,16 @@ static enum guard_job shows(const struct guard_sight *sight)
 	return core.disks[0].job;
 }
 
-static void ejected_machine_takes_nothing(void **state)
+static void ejected_machine_takes_nothing(void **)
 {
-	(void)state;
 	begin((struct guard_memory){ .is_ejected = 1 });
 	STEP(.kind = GUARD_EVENT_TAKE, .key = OURS);
 	assert_int_equal(out.count, 1);
 	assert_int_equal(out.actions[0].kind, GUARD_ACTION_EJECTED);
 }
 
-static void release_without_a_key_asks_no_disk(void **state)
+static void release_without_a_key_asks_no_disk(void **)
 {
-	(void)state;
 	begin((struct guard_memory){ .is_ejected = 1 });
 	STEP(.kind = GUARD_EVENT_TAKE, .key = OURS);
 	STEP(.kind = GUARD_EVENT_RELEASE);
@@ -80,19 +78,17 @@ static void release_without_a_key_asks_no_disk(void **state)
 	assert_false(out.actions[0].is_clean);
 }
 
-static void dirty_machine_keeps_its_key(void **state)
+static void dirty_machine_keeps_its_key(void **)
 {
-	(void)state;
 	holding(GUARD_EVENT_TAKE);
 	shows(&ours);
 	assert_int_equal(core.stage, GUARD_HELD);
 }
 
-static void only_path_never_registers_again(void **state)
+static void only_path_never_registers_again(void **)
 {
 	struct guard_sight sight = ours;
 
-	(void)state;
 	sight.has_one_path = 1;
 	sight.paths_in = 0;
 	holding(GUARD_EVENT_TICK);
@@ -103,22 +99,20 @@ static void only_path_never_registers_again(void **state)
 	assert_true(core.memory.is_ejected);
 }
 
-static void other_type_is_a_loss(void **state)
+static void other_type_is_a_loss(void **)
 {
 	struct guard_sight sight = ours;
 
-	(void)state;
 	sight.type = PR_TYPE_WRITE_EXCLUSIVE;
 	holding(GUARD_EVENT_TICK);
 	shows(&sight);
 	assert_true(core.memory.is_ejected);
 }
 
-static void mere_registrant_is_drained(void **state)
+static void mere_registrant_is_drained(void **)
 {
 	struct guard_sight sight = ours;
 
-	(void)state;
 	taking(0);
 	sight.keys_count = 2;
 	assert_int_equal(shows(&sight), GUARD_JOB_EJECT);
@@ -129,9 +123,8 @@ static void mere_registrant_is_drained(void **state)
 	assert_int_equal(core.disks[0].proof, GUARD_PROOF_DRAINED);
 }
 
-static void disk_stays_reserved_after_a_takeover(void **state)
+static void disk_stays_reserved_after_a_takeover(void **)
 {
-	(void)state;
 	taking(1);
 	assert_int_equal(shows(&registered), GUARD_JOB_RESERVE);
 	assert_false(core.memory.found_open);
@@ -144,9 +137,8 @@ static void disk_stays_reserved_after_a_takeover(void **state)
 }
 
 /* Whoever has ejected us from one disk has yet to take the others. Until then they must stay reserved. */
-static void ejected_machine_opens_no_disk(void **state)
+static void ejected_machine_opens_no_disk(void **)
 {
-	(void)state;
 	begin((struct guard_memory){ .key = OURS, .is_dirty = 1, .found_open = 1 });
 	STEP(.kind = GUARD_EVENT_TICK);
 	shows(&theirs);
@@ -154,9 +146,8 @@ static void ejected_machine_opens_no_disk(void **state)
 	assert_false(core.memory.found_open);
 }
 
-static void old_answer_about_the_term_is_ignored(void **state)
+static void old_answer_about_the_term_is_ignored(void **)
 {
-	(void)state;
 	taking(0);
 	assert_int_equal(shows(&empty), GUARD_JOB_REGISTER);
 	STEP(.kind = GUARD_EVENT_DONE, .sight = &registered);
@@ -164,11 +155,10 @@ static void old_answer_about_the_term_is_ignored(void **state)
 	assert_int_equal(out.count, 0);
 }
 
-static void take_awaits_the_writes_after_its_last_change(void **state)
+static void take_awaits_the_writes_after_its_last_change(void **)
 {
 	struct guard_sight sight = ours, late = ours;
 
-	(void)state;
 	sight.can_await = late.can_await = 1;
 	late.keys_count = 2;
 	taking(0);
@@ -185,11 +175,10 @@ static void take_awaits_the_writes_after_its_last_change(void **state)
 }
 
 /* What was awaited for an earlier term says nothing of the holders since. */
-static void each_take_awaits_anew(void **state)
+static void each_take_awaits_anew(void **)
 {
 	struct guard_sight sight = ours;
 
-	(void)state;
 	sight.can_await = 1;
 	begin((struct guard_memory){ 0 });
 	for (int term = 0; term < 2; term++) {

@@ -39,9 +39,8 @@ static void begin(uint32_t interval_ms)
 	assert_non_null(map);
 }
 
-static int end(void **state)
+static int end(void **)
 {
-	(void)state;
 	guard_multipathd_close(map);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	close(peer);
@@ -101,9 +100,8 @@ static void talk(const char *command, const char *answer)
 	trickle(answer, bytes);
 }
 
-static void key_is_taken_back_while_it_is_told(void **state)
+static void key_is_taken_back_while_it_is_told(void **)
 {
-	(void)state;
 	begin(NEVER_MS);
 	guard_multipathd_want(map, "data", 0xab, 1);
 	connection_take();
@@ -121,9 +119,8 @@ static void key_is_taken_back_while_it_is_told(void **state)
 	assert_false(uv_loop_alive(&loop));
 }
 
-static void each_problem_is_told_and_passes(void **state)
+static void each_problem_is_told_and_passes(void **)
 {
-	(void)state;
 	begin(SOON_MS);
 	guard_multipathd_want(map, "data", 0xab, 0);
 	problem_wait("systemctl start multipathd");

@@ -172,12 +172,11 @@ static void step(struct lock_core *core, struct lock_event event)
 	lock_core_step(core, &event, &out);
 }
 
-static void term_known_to_be_over(void **state)
+static void term_known_to_be_over(void **)
 {
 	struct lock_core *core = holder();
 	const struct lock_job *job = &core->jobs[0];
 
-	(void)state;
 	for (uint64_t over = 0; over <= 1; over++) {
 		while (!job->is_looked_at)
 			step(core, (struct lock_event){ .kind = LOCK_EVENT_TICK });
@@ -189,11 +188,10 @@ static void term_known_to_be_over(void **state)
 	}
 }
 
-static void sweep_passes_a_damaged_slot(void **state)
+static void sweep_passes_a_damaged_slot(void **)
 {
 	struct lock_core *core = holder();
 
-	(void)state;
 	for (uint32_t i = 0; i <= core->config.slots; i++) {
 		assert_int_equal(core->sweep_slot, i % core->config.slots);
 		while (!core->sweep_token)
@@ -240,11 +238,10 @@ static const struct lock_job *after_detach(struct lock_event job, uint64_t lost)
 	return &member.jobs[0];
 }
 
-static void only_its_package_follows_a_detach(void **state)
+static void only_its_package_follows_a_detach(void **)
 {
 	const struct lock_event package = { .is_package = 1 };
 
-	(void)state;
 	assert_int_equal(after_detach((struct lock_event){ 0 }, 0)->stage, LOCK_STAGE_SEEK);
 	assert_int_equal(after_detach(package, 2)->stage, LOCK_STAGE_SEEK);
 	assert_int_equal(after_detach(package, 0)->stage, LOCK_STAGE_CLAIM);
@@ -272,13 +269,12 @@ static struct guard_core guard_sees(struct guard_memory memory, struct guard_eve
 	return guard;
 }
 
-static void a_key_by_hand_is_spared(void **state)
+static void a_key_by_hand_is_spared(void **)
 {
 	static const struct {
 		uint16_t term, is_package, holder, takes;
 	} rows[] = { { 5, 0, 1, 0 }, { 5, 1, 1, 1 }, { 5, 1, 2, 0 }, { 0, 1, 2, 1 } };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
 		const struct guard_event take = { .kind = GUARD_EVENT_TAKE,
 						  .key = pr_key_make(7, 1, rows[i].term),
@@ -290,7 +286,7 @@ static void a_key_by_hand_is_spared(void **state)
 	}
 }
 
-static void a_package_by_hand_notices_its_ejection(void **state)
+static void a_package_by_hand_notices_its_ejection(void **)
 {
 	const struct guard_event take = { .kind = GUARD_EVENT_TAKE,
 					  .key = pr_key_make(7, 1, 5),
@@ -298,12 +294,11 @@ static void a_package_by_hand_notices_its_ejection(void **state)
 					  .is_handed = 1 };
 	const struct guard_memory clean = { 0 };
 
-	(void)state;
 	assert_false(guard_sees(clean, take, pr_key_make(7, 1, 3)).memory.is_ejected);
 	assert_true(guard_sees(clean, take, pr_key_make(7, 2, 3)).memory.is_ejected);
 }
 
-static void a_package_by_hand_is_detached_until_the_grant(void **state)
+static void a_package_by_hand_is_detached_until_the_grant(void **)
 {
 	const struct guard_event take = { .kind = GUARD_EVENT_TAKE,
 					  .key = pr_key_make(7, 1, 5),
@@ -319,7 +314,6 @@ static void a_package_by_hand_is_detached_until_the_grant(void **state)
 	struct guard_event term = { .kind = GUARD_EVENT_TERM, .term = GUARD_TERM_OURS, .token = 1 };
 	struct guard_out actions;
 
-	(void)state;
 	guard_core_step(&guard, &term, &actions);
 	guard_core_step(&guard, &(struct guard_event){ .kind = GUARD_EVENT_DONE, .sight = &ours },
 			&actions);
@@ -328,12 +322,11 @@ static void a_package_by_hand_is_detached_until_the_grant(void **state)
 	assert_true(guard.memory.is_dirty && guard.memory.is_detached);
 }
 
-static void a_detached_machine_stays_dirty(void **state)
+static void a_detached_machine_stays_dirty(void **)
 {
 	const struct guard_event release = { .kind = GUARD_EVENT_RELEASE };
 	struct guard_memory memory = { .key = pr_key_make(7, 1, 5), .is_dirty = 1 };
 
-	(void)state;
 	assert_false(guard_sees(memory, release, memory.key).memory.is_dirty);
 	memory.is_detached = 1;
 	assert_true(guard_sees(memory, release, memory.key).memory.is_dirty);
@@ -341,11 +334,10 @@ static void a_detached_machine_stays_dirty(void **state)
 
 /* ---- names, slots, bytes ---- */
 
-static void names(void **state)
+static void names(void **)
 {
 	char longest[LOCK_NAME_MAX + 2];
 
-	(void)state;
 	memset(longest, 'x', sizeof longest);
 	longest[LOCK_NAME_MAX] = '\0';
 	assert_true(lock_name_ok(longest));
@@ -396,12 +388,11 @@ static struct lock_term term_golden(void)
 	return term;
 }
 
-static void bytes(void **state)
+static void bytes(void **)
 {
 	struct lock_term term = term_golden(), back;
 	uint8_t value[LOCK_VALUE_MAX];
 
-	(void)state;
 	assert_int_equal(lock_value_out(value, &term), sizeof golden);
 	assert_memory_equal(value, golden, sizeof golden);
 	assert_int_equal(lock_value_in(golden, sizeof golden, &back), 0);
@@ -431,7 +422,7 @@ static void bytes(void **state)
 }
 
 /* One byte changed, and what is then wrong. */
-static void bad_bytes(void **state)
+static void bad_bytes(void **)
 {
 	static const struct {
 		size_t at;
@@ -443,7 +434,6 @@ static void bad_bytes(void **state)
 	};
 	struct lock_term term;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
 		uint8_t value[sizeof golden];
 

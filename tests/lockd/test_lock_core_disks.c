@@ -84,9 +84,8 @@ static uint16_t claimed_from(void)
 	return job->value.key_from;
 }
 
-static void each_disk_must_show_a_recent_key_of_the_lock(void **state)
+static void each_disk_must_show_a_recent_key_of_the_lock(void **)
 {
-	(void)state;
 	begin(FROM + 2, FROM + 1);
 	assert_int_equal(claimed_from(), FROM + 1);
 	begin(FROM, FROM - 1);
@@ -99,9 +98,8 @@ static void each_disk_must_show_a_recent_key_of_the_lock(void **state)
 	assert_int_equal(judged(), LOCK_DONE_KEYLESS);
 }
 
-static void terms_of_keys_wrap(void **state)
+static void terms_of_keys_wrap(void **)
 {
-	(void)state;
 	begin(3, UINT16_MAX - 1);
 	said.key_from = UINT16_MAX - 2;
 	assert_int_equal(claimed_from(), UINT16_MAX - 1);
@@ -110,16 +108,14 @@ static void terms_of_keys_wrap(void **state)
 	assert_int_equal(judged(), LOCK_DONE_KEYLESS);
 }
 
-static void keys_by_hand_count_and_raise_nothing(void **state)
+static void keys_by_hand_count_and_raise_nothing(void **)
 {
-	(void)state;
 	begin(0, UINT16_MAX);
 	assert_int_equal(claimed_from(), FROM);
 }
 
-static void keys_are_read_again_before_a_refusal(void **state)
+static void keys_are_read_again_before_a_refusal(void **)
 {
-	(void)state;
 	begin(FROM, 1);
 	core.now = mono_add_ms(core.now, 1000);
 	assert_int_equal(judged(), 0);
@@ -128,20 +124,18 @@ static void keys_are_read_again_before_a_refusal(void **state)
 	assert_int_equal(judged(), LOCK_DONE_KEYLESS);
 }
 
-static void exclusion_on_a_copy_proves_nothing(void **state)
+static void exclusion_on_a_copy_proves_nothing(void **)
 {
-	(void)state;
 	begin(FROM, 1);
 	job->victim = 2;
 	job->lost_in = core.view.epoch;
 	assert_int_equal(judged(), LOCK_DONE_REFUSED);
 }
 
-static void first_command_is_believed_and_no_exclusion(void **state)
+static void first_command_is_believed_and_no_exclusion(void **)
 {
 	enum { NO_KEY_YET, OTHER_URLS, HANDED, CASES };
 
-	(void)state;
 	for (int it = 0; it < 2 * CASES; it++) {
 		begin(1, 1);
 		said.key_from = it / 2 == NO_KEY_YET ? 0 : FROM;
@@ -154,9 +148,8 @@ static void first_command_is_believed_and_no_exclusion(void **state)
 	}
 }
 
-static void detached_package_is_known_by_the_key_that_it_keeps(void **state)
+static void detached_package_is_known_by_the_key_that_it_keeps(void **)
 {
-	(void)state;
 	begin(5, 5);
 	said.key_from = 0;
 	guard.keeps_key = 1;
@@ -164,12 +157,11 @@ static void detached_package_is_known_by_the_key_that_it_keeps(void **state)
 	assert_int_equal(claimed_from(), 5);
 }
 
-static void only_a_first_take_that_fails_forgets_the_key(void **state)
+static void only_a_first_take_that_fails_forgets_the_key(void **)
 {
 	enum { FIRST, HANDED, LATER, CASES };
 	const uint16_t after[CASES] = { 0, TERM + 1, FROM };
 
-	(void)state;
 	for (int it = FIRST; it < CASES; it++) {
 		begin(FROM, FROM);
 		said.key_from = it == LATER ? FROM : 0;
@@ -182,9 +174,8 @@ static void only_a_first_take_that_fails_forgets_the_key(void **state)
 	}
 }
 
-static void break_forgets_only_a_key_that_is_missing(void **state)
+static void break_forgets_only_a_key_that_is_missing(void **)
 {
-	(void)state;
 	for (int is_missing = 0; is_missing <= 1; is_missing++) {
 		begin(FROM, is_missing ? 1 : FROM);
 		said.kind = LOCK_HELD;
@@ -197,9 +188,8 @@ static void break_forgets_only_a_key_that_is_missing(void **state)
 	}
 }
 
-static void trusted_identifiers_need_no_key_and_forget_none(void **state)
+static void trusted_identifiers_need_no_key_and_forget_none(void **)
 {
-	(void)state;
 	for (int is_first = 0; is_first <= 1; is_first++) {
 		begin(1, 1);
 		guard.needs_keys = 0;
@@ -208,9 +198,8 @@ static void trusted_identifiers_need_no_key_and_forget_none(void **state)
 	}
 }
 
-static void copy_that_cannot_reserve_is_refused(void **state)
+static void copy_that_cannot_reserve_is_refused(void **)
 {
-	(void)state;
 	for (unsigned keyed = 0; keyed <= 1; keyed++) {
 		begin(FROM, FROM);
 		guard.keyed = keyed;
@@ -219,11 +208,10 @@ static void copy_that_cannot_reserve_is_refused(void **state)
 	}
 }
 
-static void old_key_by_hand_proves_nothing_of_a_holder(void **state)
+static void old_key_by_hand_proves_nothing_of_a_holder(void **)
 {
 	enum { FREE, OF_MEMBER, HANDED, HELD, OF_OTHER_LOST, DETACHED, OWES, CASES };
 
-	(void)state;
 	for (int it = FREE; it < CASES; it++) {
 		begin(0, 0);
 		guard.is_by_hand = 1;
@@ -240,9 +228,8 @@ static void old_key_by_hand_proves_nothing_of_a_holder(void **state)
 	}
 }
 
-static void other_urls_are_told_also_if_one_side_has_none(void **state)
+static void other_urls_are_told_also_if_one_side_has_none(void **)
 {
-	(void)state;
 	begin(FROM, FROM);
 	assert_false(lock_urls_differ(&guard, &said));
 	assert_true(lock_urls_differ(&(struct lock_guard_facts){ 0 }, &said));
@@ -259,9 +246,8 @@ static void other_urls_are_told_also_if_one_side_has_none(void **state)
 	assert_false(lock_urls_differ(&guard, &said));
 }
 
-static void break_of_a_dead_holder_on_a_copy_needs_a_word(void **state)
+static void break_of_a_dead_holder_on_a_copy_needs_a_word(void **)
 {
-	(void)state;
 	begin(FROM, 1);
 	said.kind = LOCK_HELD;
 	core.view.members = 1;

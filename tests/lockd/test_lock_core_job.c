@@ -48,9 +48,8 @@ static void begin(enum lock_stage stage)
 	out.count = 0;
 }
 
-static void start_needs_lease_and_incarnation(void **state)
+static void start_needs_lease_and_incarnation(void **)
 {
-	(void)state;
 	begin(LOCK_STAGE_GUARD);
 	lock_job_guarded(&core, job, &out, 0);
 	assert_int_equal(job->stage, LOCK_STAGE_HELD);
@@ -64,9 +63,8 @@ static void start_needs_lease_and_incarnation(void **state)
 	assert_int_equal(job->stage, LOCK_STAGE_RELEASING);
 }
 
-static void ejection_counts_while_the_command_ends(void **state)
+static void ejection_counts_while_the_command_ends(void **)
 {
-	(void)state;
 	begin(LOCK_STAGE_ENDING);
 	lock_job_guarded(&core, job, &out, RC_STATE);
 	assert_int_equal(job->stage, LOCK_STAGE_KILL);
@@ -75,11 +73,10 @@ static void ejection_counts_while_the_command_ends(void **state)
 	assert_int_equal(job->why, LOCK_WHY_GUARD);
 }
 
-static void owed_ejection_is_passed_on(void **state)
+static void owed_ejection_is_passed_on(void **)
 {
 	struct lock_term said = released;
 
-	(void)state;
 	said.guard = guard.digest;
 	said.owed = 4;
 	begin(LOCK_STAGE_READ);
@@ -89,11 +86,10 @@ static void owed_ejection_is_passed_on(void **state)
 }
 
 /* The disk may be an old copy, which the holder has left (S12). */
-static void key_of_an_old_term_proves_nothing(void **state)
+static void key_of_an_old_term_proves_nothing(void **)
 {
 	const struct lock_term said = { .kind = LOCK_HELD, .node = 3, .guard = guard.digest };
 
-	(void)state;
 	begin(LOCK_STAGE_READ);
 	assert_true(lock_can_eject(&core, &guard, 2, &said));
 	assert_false(lock_can_eject(&core, &guard, TERM, &said));
@@ -128,14 +124,13 @@ static struct lock_term takeover(uint16_t node, uint64_t shown, uint64_t term,
 	return job->value;
 }
 
-static void old_key_of_an_ejected_node_proves_nothing(void **state)
+static void old_key_of_an_ejected_node_proves_nothing(void **)
 {
 	const struct lock_term held = {
 		.kind = LOCK_HELD, .name = "db", .node = 3, .incarnation = 1, .guard = guard.digest
 	};
 	const uint64_t terms[] = { TERM, UINT16_MAX - 1, UINT16_MAX + 2, 3 * UINT16_MAX + 2 };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof terms / sizeof *terms; i++) {
 		const uint64_t t = terms[i], first = pr_key_make(9, 3, lock_key_term(t));
 		struct lock_term won = takeover(1, first, t, held), next;
@@ -160,23 +155,21 @@ static void old_key_of_an_ejected_node_proves_nothing(void **state)
 	}
 }
 
-static void key_of_another_lock_proves_nothing(void **state)
+static void key_of_another_lock_proves_nothing(void **)
 {
 	const struct lock_term said = { .kind = LOCK_HELD, .node = 3, .guard = guard.digest };
 	struct lock_guard_facts other = guard;
 
-	(void)state;
 	begin(LOCK_STAGE_READ);
 	other.key_cluster++;
 	assert_false(lock_can_eject(&core, &other, 2, &said));
 }
 
-static void key_of_a_detached_package_counts(void **state)
+static void key_of_a_detached_package_counts(void **)
 {
 	struct lock_guard_facts detached = guard;
 	struct lock_term said;
 
-	(void)state;
 	begin(LOCK_STAGE_READ);
 	detached.keeps_key = 1;
 	detached.key = key;
@@ -189,7 +182,7 @@ static void key_of_a_detached_package_counts(void **state)
 	assert_false(key_counts(3, 1, TERM + 1, &said));
 }
 
-static void adopted_term_has_the_longer_lease(void **state)
+static void adopted_term_has_the_longer_lease(void **)
 {
 	const struct lock_term said = {
 		.kind = LOCK_HELD, .node = 2, .incarnation = 1, .lease_ms = 900, .watchdog_ms = 100
@@ -201,14 +194,13 @@ static void adopted_term_has_the_longer_lease(void **state)
 						     .lease_ms = 60000,
 						     .watchdog_ms = 100 } };
 
-	(void)state;
 	begin(LOCK_STAGE_READ);
 	core.now = mono_add_ms(core.now, undead[1].lease_ms);
 	assert_int_equal(lock_core_verdict(&core, undead, &guard, 0, TERM, &said).fate,
 			 LOCK_FATE_PENDING);
 }
 
-static void adopted_term_has_the_slower_heartbeat(void **state)
+static void adopted_term_has_the_slower_heartbeat(void **)
 {
 	const struct lock_term said = { .kind = LOCK_HELD,
 					.node = 3,
@@ -221,7 +213,6 @@ static void adopted_term_has_the_slower_heartbeat(void **state)
 						   .interval_ms = 3000,
 						   .io_timeout_ms = 500 } };
 
-	(void)state;
 	begin(LOCK_STAGE_READ);
 	core.now = mono_add_ms(core.now, 3999);
 	assert_int_equal(lock_core_verdict(&core, slow, &guard, 0, 2, &said).fate,
@@ -230,29 +221,26 @@ static void adopted_term_has_the_slower_heartbeat(void **state)
 	assert_int_equal(lock_core_verdict(&core, slow, &guard, 0, 2, &said).fate, LOCK_FATE_OVER);
 }
 
-static void leftovers_have_the_longer_lease(void **state)
+static void leftovers_have_the_longer_lease(void **)
 {
 	struct lock_term said = { .kind = LOCK_HELD, .node = 1, .lease_ms = 5000 };
 
-	(void)state;
 	begin(LOCK_STAGE_READ);
 	assert_int_equal(mono_diff_ms(core.began_at, lock_leftovers_over_at(&core, &said)), 5000);
 	said.lease_ms = 100;
 	assert_int_equal(mono_diff_ms(core.began_at, lock_leftovers_over_at(&core, &said)), 900);
 }
 
-static void taking_the_disks_rests_on_the_lease(void **state)
+static void taking_the_disks_rests_on_the_lease(void **)
 {
-	(void)state;
 	begin(LOCK_STAGE_GUARD);
 	assert_true(lock_core_job_rests(&core, job->id));
 }
 
-static void taking_the_disks_ends_before_the_lease(void **state)
+static void taking_the_disks_ends_before_the_lease(void **)
 {
 	struct lock_event tick = { .kind = LOCK_EVENT_TICK, .peers = peers, .guards = &guard };
 
-	(void)state;
 	begin(LOCK_STAGE_GUARD);
 	job->order = core.next_order++;
 	tick.lease_until = core.lease_until;
@@ -305,28 +293,25 @@ static const struct lock_term unseen = {
 	.kind = LOCK_HELD, .name = "db", .node = 3, .incarnation = 2, .lease_ms = 500
 };
 
-static void unseen_holder_is_waited_for(void **state)
+static void unseen_holder_is_waited_for(void **)
 {
-	(void)state;
 	waiter_begin();
 	assert_int_equal(fate_at(9000, 9000, left, &unseen), LOCK_FATE_ALIVE);
 	assert_int_equal(fate_at(9499, 9400, left, &unseen), LOCK_FATE_ALIVE);
 	assert_int_equal(fate_at(9500, 9400, left, &unseen), LOCK_FATE_UNPROVABLE);
 }
 
-static void unseen_holder_needs_a_later_round(void **state)
+static void unseen_holder_needs_a_later_round(void **)
 {
-	(void)state;
 	waiter_begin();
 	assert_int_equal(fate_at(9000, 8990, left, &unseen), LOCK_FATE_ALIVE);
 	assert_int_equal(fate_at(9500, 8990, left, &unseen), LOCK_FATE_ALIVE);
 }
 
-static void unseen_holder_has_its_member_timeout(void **state)
+static void unseen_holder_has_its_member_timeout(void **)
 {
 	struct lock_term said = unseen;
 
-	(void)state;
 	said.guard = guard.digest;
 	said.member_timeout_ms = 700;
 	waiter_begin();
@@ -338,11 +323,10 @@ static void unseen_holder_has_its_member_timeout(void **state)
 }
 
 /* This machine stood still with its clock, and another has its slot. Our next round will show that. */
-static void later_incarnation_of_this_node_lives(void **state)
+static void later_incarnation_of_this_node_lives(void **)
 {
 	struct lock_term said = unseen;
 
-	(void)state;
 	said.node = 1;
 	said.watchdog_ms = 100;
 	waiter_begin();
@@ -351,11 +335,10 @@ static void later_incarnation_of_this_node_lives(void **state)
 	assert_int_equal(fate_at(9200, 9100, peers, &said), LOCK_FATE_OVER);
 }
 
-static void unseen_member_lives_without_clusterd(void **state)
+static void unseen_member_lives_without_clusterd(void **)
 {
 	struct lock_term said = unseen;
 
-	(void)state;
 	said.epoch = 4;
 	waiter_begin();
 	assert_int_equal(fate_at(9000, 8990, left, &said), LOCK_FATE_ALIVE);
@@ -383,9 +366,8 @@ static enum lock_fate replaced_fate_at(int64_t ms, uint32_t watchdog_ms, uint32_
 	return fate_at(ms, ms, shown, &said);
 }
 
-static void replaced_holder_has_its_last_watchdog(void **state)
+static void replaced_holder_has_its_last_watchdog(void **)
 {
-	(void)state;
 	assert_int_equal(replaced_fate_at(1499, 500, 1), LOCK_FATE_PENDING);
 	assert_int_equal(replaced_fate_at(1500, 500, 1), LOCK_FATE_OVER);
 	assert_int_equal(replaced_fate_at(1099, 50, 1), LOCK_FATE_PENDING);
@@ -393,26 +375,24 @@ static void replaced_holder_has_its_last_watchdog(void **state)
 	assert_int_equal(replaced_fate_at(9000, 0, 20), LOCK_FATE_UNPROVABLE);
 }
 
-static void undead_holder_has_its_last_watchdog(void **state)
+static void undead_holder_has_its_last_watchdog(void **)
 {
 	const struct lock_peer undead[3] = { [2] = { .state = LOCK_PEER_DEAD,
 						     .undead = 1,
 						     .incarnation = 2,
 						     .watchdog_ms = 60000 } };
 
-	(void)state;
 	waiter_begin();
 	assert_int_equal(fate_at(60000, 60000, undead, &unseen), LOCK_FATE_PENDING);
 }
 
 /* We have started after the holder was replaced, and never saw its heartbeat. */
-static void term_without_watchdog_proves_nothing(void **state)
+static void term_without_watchdog_proves_nothing(void **)
 {
 	const struct lock_peer rebooted[3] = {
 		[2] = { .state = LOCK_PEER_ALIVE, .incarnation = 3, .first = 3, .watchdog_ms = 100 }
 	};
 
-	(void)state;
 	waiter_begin();
 	assert_int_equal(fate_at(9000, 9000, rebooted, &unseen), LOCK_FATE_UNPROVABLE);
 }
@@ -432,34 +412,31 @@ static enum lock_fate fate_after(struct lock_peer former, int64_t ms)
 	return fate_at(ms, ms, shown, &said);
 }
 
-static void replaced_holder_has_its_last_grain(void **state)
+static void replaced_holder_has_its_last_grain(void **)
 {
 	const struct lock_peer former = { .state = LOCK_PEER_DEAD,
 					  .watchdog_ms = 100,
 					  .grain_ms = 400 };
 
-	(void)state;
 	assert_int_equal(fate_after(former, 1499), LOCK_FATE_PENDING);
 	assert_int_equal(fate_after(former, 1500), LOCK_FATE_OVER);
 }
 
-static void goodbye_of_an_undead_holder_is_void(void **state)
+static void goodbye_of_an_undead_holder_is_void(void **)
 {
 	struct lock_peer former = { .state = LOCK_PEER_LEFT };
 
-	(void)state;
 	assert_int_equal(fate_after(former, 9000), LOCK_FATE_OVER);
 	former.undead = 1;
 	assert_int_equal(fate_after(former, 9000), LOCK_FATE_UNPROVABLE);
 }
 
-static void goodbye_does_not_outweigh_the_view(void **state)
+static void goodbye_does_not_outweigh_the_view(void **)
 {
 	const struct lock_term said = {
 		.kind = LOCK_HELD, .name = "db", .node = 3, .incarnation = 1, .epoch = 4
 	};
 
-	(void)state;
 	waiter_begin();
 	assert_int_equal(lock_view_fate(&core, left, &said).fate, LOCK_FATE_OVER);
 	core.config.is_clustered = 1;
@@ -517,11 +494,10 @@ static void replaced_holder_keeps_its_lease(void **state)
 }
 
 /* The heartbeat waits only for the owner that it finds in our slot. */
-static void erased_holder_of_our_slot_keeps_its_lease(void **state)
+static void erased_holder_of_our_slot_keeps_its_lease(void **)
 {
 	struct lock_term said = unseen;
 
-	(void)state;
 	said.node = 1;
 	said.watchdog_ms = 100;
 	for (uint32_t found = 0; found <= 3; found++) {
@@ -565,18 +541,16 @@ static struct lock_event adopt(uint32_t first, int is_unsettled)
 	return event;
 }
 
-static void command_of_a_broken_line_is_killed(void **state)
+static void command_of_a_broken_line_is_killed(void **)
 {
-	(void)state;
 	adopt(1, 0);
 	assert_int_equal(job->stage, LOCK_STAGE_HELD);
 	adopt(2, 0);
 	assert_int_equal(job->stage, LOCK_STAGE_KILL);
 }
 
-static void release_without_the_former_guard_is_unsettled(void **state)
+static void release_without_the_former_guard_is_unsettled(void **)
 {
-	(void)state;
 	for (int is_unsettled = 0; is_unsettled <= 1; is_unsettled++) {
 		struct lock_event event = adopt(1, is_unsettled);
 
@@ -610,11 +584,10 @@ static struct lock_term *lost_with_other_disks(void)
 }
 
 /* Node 2 was to eject node 3, and has given up. The disk shows no key of either. */
-static void ejection_that_is_still_owed_needs_another_proof(void **state)
+static void ejection_that_is_still_owed_needs_another_proof(void **)
 {
 	enum { NONE, UNPROVEN, OLD_VIEW, OTHER_DISKS, NO_CLUSTERD, NO_VIEWS, FLAWS };
 
-	(void)state;
 	for (int flaw = NONE; flaw < FLAWS; flaw++) {
 		const struct lock_peer gone[3] = {
 			[1] = { .state = LOCK_PEER_LEFT, .incarnation = 1, .first = 1 }
@@ -635,13 +608,12 @@ static void ejection_that_is_still_owed_needs_another_proof(void **state)
 	}
 }
 
-static void revoked_term_owes_its_own_ejection(void **state)
+static void revoked_term_owes_its_own_ejection(void **)
 {
 	struct lock_event event = {
 		.kind = LOCK_EVENT_REVOKE, .job = 1, .peers = peers, .guards = &guard
 	};
 
-	(void)state;
 	begin(LOCK_STAGE_HELD);
 	job->id = event.job;
 	event.lease_until = core.lease_until;
@@ -650,20 +622,18 @@ static void revoked_term_owes_its_own_ejection(void **state)
 	assert_int_equal(job->value.guard, guard.digest);
 }
 
-static void other_disks_prove_nothing_of_a_detached_copy(void **state)
+static void other_disks_prove_nothing_of_a_detached_copy(void **)
 {
 	struct lock_term *said = lost_with_other_disks();
 
-	(void)state;
 	said->kind = LOCK_DETACHED;
 	job->lost_in = core.view.epoch;
 	lock_job_judge(&core, job, &out, peers, TERM, said);
 	assert_int_equal(out.actions[0].result, LOCK_DONE_REFUSED);
 }
 
-static void break_forgets_only_disks_that_are_in_the_way(void **state)
+static void break_forgets_only_disks_that_are_in_the_way(void **)
 {
-	(void)state;
 	for (int are_same = 0; are_same <= 1; are_same++) {
 		struct lock_term *said = lost_with_other_disks();
 
@@ -678,9 +648,8 @@ static void break_forgets_only_disks_that_are_in_the_way(void **state)
 	}
 }
 
-static void detach_succeeds_only_when_it_is_written(void **state)
+static void detach_succeeds_only_when_it_is_written(void **)
 {
-	(void)state;
 	for (int is_written = 0; is_written <= 1; is_written++) {
 		begin(is_written ? LOCK_STAGE_RELEASING : LOCK_STAGE_SEEK);
 		job->is_release = 1;
@@ -701,11 +670,10 @@ static void detach_succeeds_only_when_it_is_written(void **state)
 
 static const char *const detached[] = { "web", "db", NULL };
 
-static void failed_attach_leaves_the_lock_detached(void **state)
+static void failed_attach_leaves_the_lock_detached(void **)
 {
 	enum { NONE, STOPPED, COMMAND, OWES_OTHER, FLAWS };
 
-	(void)state;
 	for (int flaw = NONE; flaw < FLAWS; flaw++) {
 		begin(LOCK_STAGE_CLAIM);
 		core.detached = flaw == STOPPED ? NULL : detached;
@@ -716,13 +684,12 @@ static void failed_attach_leaves_the_lock_detached(void **state)
 	}
 }
 
-static void leftover_term_of_a_running_package_is_not_free(void **state)
+static void leftover_term_of_a_running_package_is_not_free(void **)
 {
 	const struct lock_term said = {
 		.kind = LOCK_HELD, .name = "db", .node = 1, .incarnation = 1
 	};
 
-	(void)state;
 	for (int runs = 0; runs <= 1; runs++) {
 		begin(LOCK_STAGE_READ);
 		core.detached = runs ? detached : NULL;
@@ -733,11 +700,10 @@ static void leftover_term_of_a_running_package_is_not_free(void **state)
 }
 
 /* Each flaw but the first keeps the job waiting. */
-static void waiver_ends_only_the_term_that_was_asked_about(void **state)
+static void waiver_ends_only_the_term_that_was_asked_about(void **)
 {
 	enum { NONE, EARLY, OTHER_NODE, OTHER_LOCK, OLD_VIEW, NEXT_TERM, FLAWS };
 
-	(void)state;
 	for (int flaw = NONE; flaw < FLAWS; flaw++) {
 		struct lock_term *said = lost_with_other_disks();
 		const struct lock_waiver waiver = { .node = flaw == OTHER_NODE ? 2 : 3,
@@ -757,11 +723,10 @@ static void waiver_ends_only_the_term_that_was_asked_about(void **state)
 	}
 }
 
-static void nothing_is_waived_that_runs_or_may_start(void **state)
+static void nothing_is_waived_that_runs_or_may_start(void **)
 {
 	enum { NONE, IN_DOUBT, NO_LEASE, LOST, DYING, FLAWS };
 
-	(void)state;
 	lost_with_other_disks();
 	for (job->stage = LOCK_STAGE_CLAIM; job->stage <= LOCK_STAGE_UNGUARD; job->stage++) {
 		assert_false(lock_core_may_waive(&core, "db"));
@@ -778,22 +743,20 @@ static void nothing_is_waived_that_runs_or_may_start(void **state)
 	}
 }
 
-static void other_disks_than_the_holders_exclude_nobody(void **state)
+static void other_disks_than_the_holders_exclude_nobody(void **)
 {
 	const struct lock_term *said = lost_with_other_disks();
 
-	(void)state;
 	job->victim = 3;
 	job->lost_in = 2;
 	lock_job_judge(&core, job, &out, peers, TERM, said);
 	assert_int_equal(out.actions[0].result, LOCK_DONE_REFUSED);
 }
 
-static void same_urls_must_lead_to_the_same_disks(void **state)
+static void same_urls_must_lead_to_the_same_disks(void **)
 {
 	struct lock_term *said;
 
-	(void)state;
 	for (unsigned kind = LOCK_HELD; kind < LOCK_KINDS; kind++) {
 		said = lost_with_other_disks();
 		said->kind = (uint8_t)kind;
@@ -809,11 +772,10 @@ static void same_urls_must_lead_to_the_same_disks(void **state)
 	assert_int_equal(out.actions[0].kind, LOCK_ACTION_CLAIM);
 }
 
-static void break_makes_the_lock_forget_its_disks(void **state)
+static void break_makes_the_lock_forget_its_disks(void **)
 {
 	struct lock_term *said = lost_with_other_disks();
 
-	(void)state;
 	job->is_break = 1;
 	job->guard = 0;
 	lock_job_judge(&core, job, &out, peers, TERM, said);

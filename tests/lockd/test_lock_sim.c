@@ -181,9 +181,8 @@ static void run_one(uint64_t seed)
 	resets += world.resets;
 }
 
-static void random_faults(void **state)
+static void random_faults(void **)
 {
-	(void)state;
 	sim_play(&world.sim, RUNS, run_one);
 	print_message("%u granted, %u lost, %u broken, %u resets\n", grants, lost, breaks, resets);
 	if (sim_runs(RUNS) < RUNS)
@@ -264,9 +263,8 @@ static void guarded_one(uint64_t seed)
 	ejections += world.ejections;
 }
 
-static void no_old_write_lands(void **state)
+static void no_old_write_lands(void **)
 {
-	(void)state;
 	is_guarded = 1;
 	grants = breaks = 0;
 	sim_play(&world.sim, GUARDED_RUNS, guarded_one);
@@ -298,9 +296,8 @@ static void restarts_one(uint64_t seed)
 	grants += world.grants;
 }
 
-static void restarts_eject_nobody(void **state)
+static void restarts_eject_nobody(void **)
 {
-	(void)state;
 	grants = 0;
 	sim_play(&world.sim, RESTART_RUNS, restarts_one);
 	if (sim_runs(RESTART_RUNS) >= RESTART_RUNS)
@@ -375,9 +372,8 @@ static void view_one(uint64_t seed)
 		sim_violated(&world.sim, "node 1 does not get the lock");
 }
 
-static void locks_rest_on_views(void **state)
+static void locks_rest_on_views(void **)
 {
-	(void)state;
 	grants = 0;
 	sim_play(&world.sim, VIEW_RUNS, view_one);
 	print_message("%u granted, %u exclusions\n", grants, exclusions);

@@ -47,11 +47,10 @@ static uint32_t drain_ms_after(const char *text)
 	return lockd.options.drain_ms;
 }
 
-static void only_a_longer_drain_counts_before_the_restart(void **state)
+static void only_a_longer_drain_counts_before_the_restart(void **)
 {
 	struct err err;
 
-	(void)state;
 	file_put(CLUSTER_FILE_NAME, "a");
 	file_put(CLUSTER_FILE_APPLIED, WITH_DRAIN("5s"));
 	if (lockd_cluster_read(&lockd.options, &err))
@@ -60,12 +59,11 @@ static void only_a_longer_drain_counts_before_the_restart(void **state)
 	assert_int_equal(drain_ms_after(WITH_DRAIN("20s")), 20000);
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
 	static struct lockd_locks locks;
 	struct err err;
 
-	(void)state;
 	if (!mkdtemp(folder) || setenv("HOLDFAST_STATE_DIR", folder, 1) ||
 	    uv_loop_init(&lockd.loop))
 		return -1;
@@ -74,11 +72,10 @@ static int begin(void **state)
 }
 
 /* cmocka calls it after a failed begin too, so it must not fall back on the real folder. */
-static int end(void **state)
+static int end(void **)
 {
 	struct err err;
 
-	(void)state;
 	if (setenv("HOLDFAST_STATE_DIR", folder, 1))
 		return -1;
 	lockd_cluster_part.end(&lockd);

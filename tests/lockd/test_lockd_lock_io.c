@@ -60,51 +60,42 @@ const struct hb_core *hb_io_core(const struct hb_io *io)
 	return &io->core;
 }
 
-void hb_io_event(struct hb_io *io, struct hb_event *event)
+void hb_io_event(struct hb_io *, struct hb_event *)
 {
-	(void)io, (void)event;
 }
 
-void **lockd_data(struct lockd *of, const struct lockd_part *part)
+void **lockd_data(struct lockd *, const struct lockd_part *)
 {
-	(void)of, (void)part;
 	return &data;
 }
 
-struct off_memory lockd_off_memory(struct lockd *daemon, uint16_t node)
+struct off_memory lockd_off_memory(struct lockd *, uint16_t)
 {
-	(void)daemon;
-	(void)node;
 	return (struct off_memory){ 0 };
 }
 
-int lockd_disks_hang(const struct lockd *any)
+int lockd_disks_hang(const struct lockd *)
 {
-	(void)any;
 	return 0;
 }
 
-int lockd_disks_work(const struct lockd *of)
+int lockd_disks_work(const struct lockd *)
 {
-	(void)of;
 	return 1;
 }
 
-mono_t lockd_lease_until(const struct lockd *of)
+mono_t lockd_lease_until(const struct lockd *)
 {
-	(void)of;
 	return lease_until;
 }
 
-int lockd_cluster_guards_check(const char *lock, struct err *err)
+int lockd_cluster_guards_check(const char *, struct err *)
 {
-	(void)lock, (void)err;
 	return 0;
 }
 
-void lockd_slot_yield(struct lockd *daemon)
+void lockd_slot_yield(struct lockd *)
 {
-	(void)daemon;
 	fail();
 }
 
@@ -113,15 +104,13 @@ int lockd_cluster_file_is_new(void)
 	return is_file_new;
 }
 
-int lockd_cluster_super_keep(const struct lockd *daemon, struct err *err)
+int lockd_cluster_super_keep(const struct lockd *, struct err *)
 {
-	(void)daemon, (void)err;
 	return 0;
 }
 
-int lockd_rest_begin(struct lockd *of, struct err *err)
+int lockd_rest_begin(struct lockd *, struct err *err)
 {
-	(void)of;
 	if (at_rest) {
 		at_rest();
 		return err_set(err, RC_STATE, NULL, "no lease");
@@ -130,32 +119,27 @@ int lockd_rest_begin(struct lockd *of, struct err *err)
 	return 0;
 }
 
-void lockd_rest_end(struct lockd *of)
+void lockd_rest_end(struct lockd *)
 {
-	(void)of;
 	rests--;
 }
 
-const char *lockd_node_name(const struct lockd *of, uint16_t node)
+const char *lockd_node_name(const struct lockd *, uint16_t)
 {
-	(void)of, (void)node;
 	return "x";
 }
 
-void lockd_event(struct lockd *of, enum lockd_topic topic, json_t *fields)
+void lockd_event(struct lockd *, enum lockd_topic, json_t *fields)
 {
-	(void)of, (void)topic;
 	json_decref(fields);
 }
 
-void daemon_log(enum daemon_weight weight, const char *fmt, ...)
+void daemon_log(enum daemon_weight, const char *, ...)
 {
-	(void)weight, (void)fmt;
 }
 
-void lockd_say(struct lockd *of, enum daemon_weight weight, const char *fmt, ...)
+void lockd_say(struct lockd *, enum daemon_weight, const char *, ...)
 {
-	(void)of, (void)weight, (void)fmt;
 }
 
 void rpc_call_ok(struct rpc_call *call, json_t *fields)
@@ -165,214 +149,180 @@ void rpc_call_ok(struct rpc_call *call, json_t *fields)
 	json_decref(fields);
 }
 
-void rpc_call_fail(struct rpc_call *call, const struct err *err)
+void rpc_call_fail(struct rpc_call *, const struct err *err)
 {
-	(void)call;
 	failed++;
 	failed_rc = err->rc;
 }
 
-void rpc_call_progress(struct rpc_call *call, const char *word, json_t *fields)
+void rpc_call_progress(struct rpc_call *, const char *, json_t *fields)
 {
-	(void)call, (void)word;
 	json_decref(fields);
 }
 
-int rpc_call_text(const struct rpc_call *call, const char *member, int required, const char **value,
-		  struct err *err)
+int rpc_call_text(const struct rpc_call *call, const char *member, int, const char **value,
+		  struct err *)
 {
 	const char *text = json_string_value(json_object_get(call->request, member));
 
-	(void)required, (void)err;
 	if (text)
 		*value = text;
 	return 0;
 }
 
-int rpc_call_number(const struct rpc_call *call, const char *member, int required, int64_t least,
-		    int64_t most, int64_t *value, struct err *err)
+int rpc_call_number(const struct rpc_call *call, const char *member, int, int64_t, int64_t,
+		    int64_t *value, struct err *)
 {
 	const json_t *number = json_object_get(call->request, member);
 
-	(void)required, (void)least, (void)most, (void)err;
 	if (number)
 		*value = json_integer_value(number);
 	return 0;
 }
 
-int lockd_call_node(const struct rpc_call *call, const char *member, uint16_t *node,
-		    struct err *err)
+int lockd_call_node(const struct rpc_call *call, const char *member, uint16_t *node, struct err *)
 {
-	(void)err;
 	*node = (uint16_t)json_integer_value(json_object_get(call->request, member));
 	return 0;
 }
 
 /* ---- slots, and what runs ---- */
 
-struct lock_slots *lock_slots_open(struct lockd *of)
+struct lock_slots *lock_slots_open(struct lockd *)
 {
-	(void)of;
 	return NULL;
 }
 
-void lock_slots_join(struct lock_slots *slots, uint32_t incarnation, uint32_t nonce)
+void lock_slots_join(struct lock_slots *, uint32_t, uint32_t)
 {
-	(void)slots, (void)incarnation, (void)nonce;
 	reads_count = 0;
 }
 
-void lock_slot_read(struct lock_slots *slots, uint32_t slot, uint64_t token, lock_slot_done *done,
+void lock_slot_read(struct lock_slots *, uint32_t, uint64_t token, lock_slot_done *done,
 		    void *context)
 {
-	(void)slots, (void)slot;
 	assert_true(reads_count < READS_MAX);
 	reads[reads_count++] = (struct read){ token, done, context };
 }
 
-void lock_slot_claim(struct lock_slots *slots, uint32_t slot, uint64_t term,
-		     const struct lock_term *value, uint64_t token, lock_slot_done *done,
-		     void *context)
+void lock_slot_claim(struct lock_slots *, uint32_t, uint64_t, const struct lock_term *, uint64_t,
+		     lock_slot_done *, void *)
 {
-	(void)slots, (void)slot, (void)term, (void)value, (void)token, (void)done, (void)context;
 	claims++;
 }
 
-void lock_slots_forget(struct lock_slots *slots, const void *context)
+void lock_slots_forget(struct lock_slots *, const void *context)
 {
-	(void)slots;
 	for (size_t i = 0; i < reads_count; i++)
 		if (reads[i].context == context)
 			reads[i--] = reads[--reads_count];
 }
 
-void lock_slots_answered(struct lock_slots *slots, unsigned d, const struct disk_answer *answer)
+void lock_slots_answered(struct lock_slots *, unsigned, const struct disk_answer *)
 {
-	(void)slots, (void)d, (void)answer;
 }
 
-void lock_slots_path(struct lock_slots *slots, unsigned d, int what)
+void lock_slots_path(struct lock_slots *, unsigned, int)
 {
-	(void)slots, (void)d, (void)what;
 }
 
-void lock_slots_close(struct lock_slots *slots)
+void lock_slots_close(struct lock_slots *)
 {
-	(void)slots;
 }
 
-int lock_runs_find(struct lockd *of, lock_run_found *found, lock_run_over *over, void *context,
-		   struct err *err)
+int lock_runs_find(struct lockd *, lock_run_found *found, lock_run_over *, void *context,
+		   struct err *)
 {
-	(void)of, (void)over, (void)err;
 	if (former)
 		found(NULL, former, context);
 	former = NULL;
 	return 0;
 }
 
-int lock_run_note(struct lock_run *run, const struct lock_note *noted, struct err *err)
+int lock_run_note(struct lock_run *, const struct lock_note *, struct err *err)
 {
-	(void)run, (void)noted;
 	return note_rc ? err_set(err, note_rc, NULL, "no room") : 0;
 }
 
-const json_t *lock_run_devices(const struct lock_run *run)
+const json_t *lock_run_devices(const struct lock_run *)
 {
-	(void)run;
 	return NULL;
 }
 
-int lock_run_is_unwritten(const struct lock_run *run)
+int lock_run_is_unwritten(const struct lock_run *)
 {
-	(void)run;
 	return 0;
 }
 
-void lock_run_devices_renew(struct lock_run *run)
+void lock_run_devices_renew(struct lock_run *)
 {
-	(void)run;
 }
 
-int lock_run_is_alone(const struct lock_run *run)
+int lock_run_is_alone(const struct lock_run *)
 {
-	(void)run;
 	return 0;
 }
 
-int lock_run_is_of(const struct lock_run *run, pid_t leader, pid_t client)
+int lock_run_is_of(const struct lock_run *, pid_t, pid_t)
 {
-	(void)run, (void)leader, (void)client;
 	return 0;
 }
 
-int lockd_heartbeat_event(struct lockd *of, struct hb_event *event)
+int lockd_heartbeat_event(struct lockd *, struct hb_event *event)
 {
-	(void)of;
 	takeovers += event->kind == HB_EVENT_TAKEOVER;
 	return 0;
 }
 
-void lockd_give_up(struct lockd *of, const char *why)
+void lockd_give_up(struct lockd *, const char *)
 {
-	(void)of, (void)why;
 }
 
-int lock_run_open(struct lockd *of, const struct lock_run_setup *setup, lock_run_over *over,
-		  void *context, struct lock_run **opened, struct err *err)
+int lock_run_open(struct lockd *, const struct lock_run_setup *, lock_run_over *, void *,
+		  struct lock_run **opened, struct err *)
 {
-	(void)of, (void)setup, (void)over, (void)context, (void)err;
 	*opened = NULL;
 	return 0;
 }
 
-void lock_run_stopped_set(struct lock_run *run)
+void lock_run_stopped_set(struct lock_run *)
 {
-	(void)run;
 }
 
-void lock_run_stale_set(struct lock_run *run)
+void lock_run_stale_set(struct lock_run *)
 {
-	(void)run;
 	stales++;
 }
 
-void lock_run_doubt_set(struct lock_run *run, int is_in_doubt)
+void lock_run_doubt_set(struct lock_run *, int)
 {
-	(void)run, (void)is_in_doubt;
 }
 
-int lock_run_recall(const struct lock_run *run)
+int lock_run_recall(const struct lock_run *)
 {
-	(void)run;
 	return 0;
 }
 
-void lock_run_doom(const struct lock_run *run, const char *why)
+void lock_run_doom(const struct lock_run *, const char *)
 {
-	(void)run, (void)why;
 }
 
-void lock_run_end(struct lock_run *run)
+void lock_run_end(struct lock_run *)
 {
-	(void)run;
 	kills++;
 }
 
-const char *lock_run_package(const struct lock_run *run)
+const char *lock_run_package(const struct lock_run *)
 {
-	(void)run;
 	return package_group;
 }
 
-void lock_run_disown(struct lock_run *run)
+void lock_run_disown(struct lock_run *)
 {
-	(void)run;
 }
 
-void lock_run_free(struct lock_run *run)
+void lock_run_free(struct lock_run *)
 {
-	(void)run;
 }
 
 /* ---- the world ---- */
@@ -384,11 +334,10 @@ static void note(enum hb_note_kind kind)
 	lockd_lock_part.noted(&lockd, &said);
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
 	struct err err;
 
-	(void)state;
 	reads_count = 0;
 	claims = rests = failed = kills = stales = takeovers = 0;
 	at_rest = NULL;
@@ -402,9 +351,8 @@ static int begin(void **state)
 	return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-	(void)state;
 	lockd_lock_part.end(&lockd);
 	uv_run(&lockd.loop, UV_RUN_DEFAULT);
 	return uv_loop_close(&lockd.loop);
@@ -466,11 +414,10 @@ static void die(void)
 
 /* Whether it may rest on the lease is asked inside a step, and the answer can be that the lease has
  * just ended. */
-static void the_lease_ends_while_a_lock_is_claimed(void **state)
+static void the_lease_ends_while_a_lock_is_claimed(void **)
 {
 	struct rpc_call call;
 
-	(void)state;
 	at_rest = lose_lease;
 	ask(&call, 1);
 	answer_free();
@@ -478,11 +425,10 @@ static void the_lease_ends_while_a_lock_is_claimed(void **state)
 	assert_int_equal(rests, 0);
 }
 
-static void the_node_dies_while_a_lock_is_claimed(void **state)
+static void the_node_dies_while_a_lock_is_claimed(void **)
 {
 	struct rpc_call call;
 
-	(void)state;
 	at_rest = die;
 	ask(&call, 1);
 	answer_free();
@@ -491,12 +437,11 @@ static void the_node_dies_while_a_lock_is_claimed(void **state)
 	assert_int_equal(failed, 1);
 }
 
-static void a_list_ends_when_the_node_begins_anew(void **state)
+static void a_list_ends_when_the_node_begins_anew(void **)
 {
 	struct rpc_call calls[2] = { 0 };
 	json_t *request = json_object();
 
-	(void)state;
 	for (int i = 0; i < 2; i++) {
 		calls[i].request = request;
 		run(&calls[i], "locks");
@@ -511,11 +456,10 @@ static void a_list_ends_when_the_node_begins_anew(void **state)
 	json_decref(request);
 }
 
-static void a_crowd_looks_less_often(void **state)
+static void a_crowd_looks_less_often(void **)
 {
 	static struct rpc_call calls[WAITERS];
 
-	(void)state;
 	for (unsigned i = 0; i < WAITERS; i++) {
 		static struct lock_term other = { .kind = LOCK_HELD, .node = 2, .incarnation = 1 };
 		const struct lock_slot_answer held = { .term = 1, .told = &other };
@@ -531,14 +475,13 @@ static void a_crowd_looks_less_often(void **state)
 	}
 }
 
-static void an_old_command_ends_before_its_own_lease(void **state)
+static void an_old_command_ends_before_its_own_lease(void **)
 {
 	static const struct lock_note noted = { .name = "x",
 						.until = { 3000 * MONO_NS_PER_MS },
 						.kill_left_ms = 500 };
 	struct err err = { 0 };
 
-	(void)state;
 	former = &noted;
 	assert_int_equal(lock_old_find(data, &err), 0);
 	lock_old_look(data, mono_add_ms(noted.until, -501));
@@ -551,14 +494,13 @@ static const struct lock_term of_node_2 = {
 	.kind = LOCK_HELD, .name = "x", .node = 2, .incarnation = 1
 };
 
-static void a_taken_lock_leaves_stale_caches(void **state)
+static void a_taken_lock_leaves_stale_caches(void **)
 {
 	const struct lock_note noted = {
 		.name = "x", .term = 1, .incarnation = 1, .until = lease_until
 	};
 	struct err err = { 0 };
 
-	(void)state;
 	former = &noted;
 	assert_int_equal(lock_old_find(data, &err), 0);
 	lock_old_join(data);
@@ -569,13 +511,12 @@ static void a_taken_lock_leaves_stale_caches(void **state)
 }
 
 /* The heartbeat must know: if the holder writes again, it gets a pill (S12). */
-static void a_break_counts_as_a_takeover(void **state)
+static void a_break_counts_as_a_takeover(void **)
 {
 	struct lockd_locks *locks = data;
 	json_t *request = json_pack("{s:s}", "name", "x");
 	struct rpc_call call = { .request = request };
 
-	(void)state;
 	locks->peers[1] = (struct lock_peer){ .state = LOCK_PEER_DEAD, .incarnation = 1 };
 	run(&call, "break");
 	json_decref(request);
@@ -585,13 +526,12 @@ static void a_break_counts_as_a_takeover(void **state)
 	assert_int_equal(takeovers, 1);
 }
 
-static void an_ejected_node_waives_nothing(void **state)
+static void an_ejected_node_waives_nothing(void **)
 {
 	static struct guard guard = { .lockd = &lockd, .lock = "x" };
 	struct lockd_locks *locks = data;
 	json_t *request = json_pack("{s:[s]}", "names", "x");
 
-	(void)state;
 	locks->core.view = (struct lock_view){
 		.epoch = 1, .since = 1, .members = 1, .is_attached = 1, .until = MONO_NEVER
 	};
@@ -607,12 +547,11 @@ static void an_ejected_node_waives_nothing(void **state)
 	json_decref(request);
 }
 
-static void what_is_abandoned_or_detached_is_not_waived(void **state)
+static void what_is_abandoned_or_detached_is_not_waived(void **)
 {
 	struct lockd_locks *locks = data;
 	json_t *request = json_pack("{s:[s, s, s]}", "names", "x", "y", "z");
 
-	(void)state;
 	locks->core.view = (struct lock_view){
 		.epoch = 1, .since = 1, .members = 1, .is_attached = 1, .until = MONO_NEVER
 	};
@@ -638,25 +577,23 @@ static void keeper_wishes(const char *wish)
 }
 
 /* The keeper asks again after RC_BUSY. A refusal would fail its package. */
-static void a_stopping_lockd_puts_a_start_off(void **state)
+static void a_stopping_lockd_puts_a_start_off(void **)
 {
-	(void)state;
 	lockd.is_active = lockd.is_stopping = 1;
 	keeper_wishes("hold");
 	assert_int_equal(failed, 1);
 	assert_int_equal(failed_rc, RC_BUSY);
 }
 
-static void a_start_waits_until_the_cluster_file_is_read(void **state)
+static void a_start_waits_until_the_cluster_file_is_read(void **)
 {
-	(void)state;
 	lockd.is_active = is_file_new = 1;
 	keeper_wishes("hold");
 	assert_int_equal(failed, 1);
 	assert_int_equal(failed_rc, RC_BUSY);
 }
 
-static void a_detach_that_cannot_be_noted_keeps_the_lock(void **state)
+static void a_detach_that_cannot_be_noted_keeps_the_lock(void **)
 {
 	const struct lock_note noted = {
 		.name = "x", .term = 1, .incarnation = 1, .until = lease_until
@@ -664,7 +601,6 @@ static void a_detach_that_cannot_be_noted_keeps_the_lock(void **state)
 	struct lockd_locks *locks = data;
 	struct err err = { 0 };
 
-	(void)state;
 	former = &noted;
 	package_group = "g";
 	assert_int_equal(lock_old_find(locks, &err), 0);
@@ -677,12 +613,11 @@ static void a_detach_that_cannot_be_noted_keeps_the_lock(void **state)
 }
 
 /* A term that owes the ejection of our own key names the term of that key (S12). */
-static void the_core_is_told_our_key(void **state)
+static void the_core_is_told_our_key(void **)
 {
 	static struct guard guard;
 	struct lockd_locks *locks = data;
 
-	(void)state;
 	guard.lockd = &lockd;
 	guard.lock = "x";
 	guard.core.memory.key = 0x900010002;
@@ -694,12 +629,11 @@ static void the_core_is_told_our_key(void **state)
 }
 
 /* A dead holder that writes again may still run its commands (S12). */
-static void the_core_is_told_of_the_undead(void **state)
+static void the_core_is_told_of_the_undead(void **)
 {
 	static struct hb_io io;
 	struct lockd_locks *locks = data;
 
-	(void)state;
 	io.core.config.nodes_max = 2;
 	io.core.peers[1] = (struct hb_peer){ .state = HB_PEER_DEAD, .undead = 1 };
 	lockd.heartbeat = &io;
@@ -711,9 +645,8 @@ static void the_core_is_told_of_the_undead(void **state)
 }
 
 /* A lock passes on by time only when the last write of its holder has landed (S7). */
-static void the_core_is_told_the_drain(void **state)
+static void the_core_is_told_the_drain(void **)
 {
-	(void)state;
 	assert_int_equal(((struct lockd_locks *)data)->core.config.drain_ms, DRAIN_MS);
 }
 

@@ -30,31 +30,27 @@ static struct lockd lockd = { .disks_count = 1 };
 static struct lock_slots *slots;
 static unsigned answers, asked_in_done;
 
-void daemon_log(enum daemon_weight weight, const char *fmt, ...)
+void daemon_log(enum daemon_weight, const char *, ...)
 {
-	(void)weight, (void)fmt;
 }
 
-int lockd_submit(struct lockd *of, unsigned d, const struct disk_request *request, struct err *err)
+int lockd_submit(struct lockd *, unsigned, const struct disk_request *, struct err *)
 {
-	(void)of, (void)d, (void)request, (void)err;
 	fail();
 	return -1;
 }
 
-int paxos_io_create(const struct paxos_io_setup *setup, struct paxos_io **sequence, struct err *err)
+int paxos_io_create(const struct paxos_io_setup *setup, struct paxos_io **sequence, struct err *)
 {
-	(void)err;
 	assert_true(sequences_count < SEQUENCES_MAX);
 	*sequence = &sequences[sequences_count++];
 	**sequence = (struct paxos_io){ .number = setup->lock };
 	return 0;
 }
 
-int paxos_io_look(struct paxos_io *sequence, mono_t deadline, paxos_io_done *done, void *context,
-		  struct err *err)
+int paxos_io_look(struct paxos_io *sequence, mono_t, paxos_io_done *done, void *context,
+		  struct err *)
 {
-	(void)deadline, (void)err;
 	assert_false(sequence->is_freed || sequence->is_asked);
 	sequence->is_asked = 1;
 	sequence->done = done;
@@ -62,10 +58,9 @@ int paxos_io_look(struct paxos_io *sequence, mono_t deadline, paxos_io_done *don
 	return 0;
 }
 
-int paxos_io_claim(struct paxos_io *sequence, uint64_t epoch, const void *value, size_t bytes,
-		   mono_t deadline, paxos_io_done *done, void *context, struct err *err)
+int paxos_io_claim(struct paxos_io *sequence, uint64_t, const void *, size_t, mono_t deadline,
+		   paxos_io_done *done, void *context, struct err *err)
 {
-	(void)epoch, (void)value, (void)bytes;
 	return paxos_io_look(sequence, deadline, done, context, err);
 }
 
@@ -82,19 +77,16 @@ void paxos_io_free(struct paxos_io *sequence)
 	sequence->is_freed = 1;
 }
 
-void paxos_io_answered(struct paxos_io *sequence, unsigned d, const struct disk_answer *answer)
+void paxos_io_answered(struct paxos_io *, unsigned, const struct disk_answer *)
 {
-	(void)sequence, (void)d, (void)answer;
 }
 
-void paxos_io_area(struct paxos_io *sequence, unsigned disk, const struct hb_area *area)
+void paxos_io_area(struct paxos_io *, unsigned, const struct hb_area *)
 {
-	(void)sequence, (void)disk, (void)area;
 }
 
-int paxos_io_error(const struct paxos_answer *answer, const char *what, struct err *err)
+int paxos_io_error(const struct paxos_answer *, const char *, struct err *err)
 {
-	(void)answer, (void)what;
 	return err_set(err, RC_TIMEOUT, NULL, "late");
 }
 
@@ -119,9 +111,8 @@ static void answer(int number)
 	sequence->is_in_done = 0;
 }
 
-static void plain(uint64_t token, const struct lock_slot_answer *said, void *context)
+static void plain(uint64_t, const struct lock_slot_answer *said, void *)
 {
-	(void)token, (void)context;
 	assert_int_equal(said->rc, 0);
 	answers++;
 }
@@ -133,9 +124,8 @@ static void asking(uint64_t token, const struct lock_slot_answer *said, void *co
 		lock_slot_read(slots, (uint32_t)token + i, 0, plain, NULL);
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
-	(void)state;
 	sequences_count = answers = 0;
 	lockd.loop = (uv_loop_t){ 0 };
 	assert_int_equal(uv_loop_init(&lockd.loop), 0);
@@ -144,9 +134,8 @@ static int begin(void **state)
 	return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-	(void)state;
 	lock_slots_close(slots);
 	uv_run(&lockd.loop, UV_RUN_DEFAULT);
 	return uv_loop_close(&lockd.loop);
@@ -154,9 +143,8 @@ static int end(void **state)
 
 /* It is the one that was asked longest ago, there are too many, and whoever gets its answer asks
  * another one. */
-static void a_slot_stays_until_its_answer_is_given(void **state)
+static void a_slot_stays_until_its_answer_is_given(void **)
 {
-	(void)state;
 	asked_in_done = 1;
 	lock_slot_read(slots, 0, SLOTS, asking, NULL);
 	for (uint32_t number = 1; number < SLOTS; number++)
@@ -173,11 +161,10 @@ static void a_slot_stays_until_its_answer_is_given(void **state)
 	answer(SLOTS);
 }
 
-static void a_slot_without_a_lock_is_soon_forgotten(void **state)
+static void a_slot_without_a_lock_is_soon_forgotten(void **)
 {
 	const struct lock_term term = { .name = "db" };
 
-	(void)state;
 	lock_slot_claim(slots, 0, 1, &term, 0, plain, NULL);
 	answer(0);
 	for (int number = 1; number < LOCKS_DEFAULT; number++) {
@@ -189,9 +176,8 @@ static void a_slot_without_a_lock_is_soon_forgotten(void **state)
 }
 
 /* The same slot, asked twice out of its answer: one after the other. */
-static void a_slot_asked_out_of_its_answer_goes_on(void **state)
+static void a_slot_asked_out_of_its_answer_goes_on(void **)
 {
-	(void)state;
 	asked_in_done = 2;
 	lock_slot_read(slots, 7, 7, asking, NULL);
 	answer(7); /* asks 7 and 8 */

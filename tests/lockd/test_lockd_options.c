@@ -43,9 +43,8 @@ static void refused(const char *words, const char *text)
 		fail_msg("\"%s\": \"%s\" does not hold \"%s\"", words, err.text, text);
 }
 
-static void test_defaults(void **state)
+static void test_defaults(void **)
 {
-	(void)state;
 	assert_int_equal(parse(""), 0);
 	assert_int_equal(options.disks_count, 1);
 	assert_int_equal(options.node, 1);
@@ -61,9 +60,8 @@ static void test_defaults(void **state)
 	assert_int_equal(lockd_options_check(&options, CLAIM_WINDOW_DEFAULT_MS, &err), 0);
 }
 
-static void test_all(void **state)
+static void test_all(void **)
 {
-	(void)state;
 	assert_int_equal(
 		parse("--disk=/e --disk iscsi://h/i/1 --node=64 --name a.b-c_1 --interval 100ms "
 		      "--io-timeout=1s --member-timeout 3000 --lease 4s --drain 0"),
@@ -91,9 +89,8 @@ static void test_all(void **state)
 	assert_true(options.version);
 }
 
-static void test_refused(void **state)
+static void test_refused(void **)
 {
-	(void)state;
 	refused("--noode 1", "unknown option --noode");
 	assert_non_null(strstr(err.next, "--node"));
 	refused("extra", "unexpected argument \"extra\"");
@@ -127,9 +124,8 @@ static void test_refused(void **state)
 }
 
 /* Each inequality at its edge: holds, and by one less does not. */
-static void test_algebra(void **state)
+static void test_algebra(void **)
 {
-	(void)state;
 	assert_int_equal(parse("--interval 100 --io-timeout 1000 --lease 3200"), 0);
 	refused("--interval 100 --io-timeout 1000 --lease 3199",
 		"3199 ms < 2 x 100 + 3 x 1000 = 3200 ms");
@@ -152,7 +148,7 @@ static void test_algebra(void **state)
 }
 
 /* What is let through here the heartbeat takes. */
-static void test_core_agrees(void **state)
+static void test_core_agrees(void **)
 {
 	struct hb_config config = { .node = 1,
 				    .nodes_max = 16,
@@ -168,7 +164,6 @@ static void test_core_agrees(void **state)
 		"--interval 3s --io-timeout 100s --member-timeout 300s --lease 3600s",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
 		assert_int_equal(parse(words[i]), 0);
 		config.interval_ms = options.interval_ms;

@@ -28,33 +28,28 @@ static struct lockd lockd;
 static unsigned answers;
 static char path[] = "/tmp/test_lockd_submit.XXXXXX";
 
-void lockd_answered(struct lockd *of, unsigned d, const struct disk_answer *answer)
+void lockd_answered(struct lockd *, unsigned, const struct disk_answer *answer)
 {
-	(void)of, (void)d;
 	assert_int_equal(answer->rc, 0);
 	answers++;
 }
 
-void lockd_path(struct lockd *of, unsigned d, enum lockd_path what)
+void lockd_path(struct lockd *, unsigned, enum lockd_path)
 {
-	(void)of, (void)d, (void)what;
 }
 
-void lockd_stop(struct lockd *of, const char *why)
+void lockd_stop(struct lockd *, const char *)
 {
-	(void)of, (void)why;
 }
 
-int lockd_state_image_check(const struct lockd *of, const struct disk *disk,
-			    const struct super_record *super, struct err *err)
+int lockd_state_image_check(const struct lockd *, const struct disk *, const struct super_record *,
+			    struct err *)
 {
-	(void)of, (void)disk, (void)super, (void)err;
 	return 0;
 }
 
-void lockd_say(struct lockd *of, enum daemon_weight weight, const char *fmt, ...)
+void lockd_say(struct lockd *, enum daemon_weight, const char *, ...)
 {
-	(void)of, (void)weight, (void)fmt;
 }
 
 static int ask(uint64_t bit)
@@ -72,9 +67,8 @@ static int ask(uint64_t bit)
 }
 
 /* No answer is heard of before the loop turns: everything is under way at once. */
-static void parts_leave_room(void **state)
+static void parts_leave_room(void **)
 {
-	(void)state;
 	for (unsigned round = 0; round < 3; round++) {
 		unsigned asked = 0;
 
@@ -93,7 +87,7 @@ static void parts_leave_room(void **state)
 	}
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
 	static uint8_t block[RECORD_BYTES];
 	const struct super_record super = {
@@ -110,7 +104,6 @@ static int begin(void **state)
 	struct err err;
 	int fd = mkstemp(path), rc;
 
-	(void)state;
 	super_out(block, &super);
 	assert_true(fd >= 0);
 	assert_int_equal(ftruncate(fd, FILE_BYTES), 0);
@@ -127,9 +120,8 @@ static int begin(void **state)
 	return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-	(void)state;
 	lockd_disks_close(&lockd);
 	uv_run(&lockd.loop, UV_RUN_DEFAULT);
 	free(lockd.paths);

@@ -39,44 +39,37 @@ mono_t lockd_lease_until(const struct lockd *of)
 	return mono_add_ms(stamp, of->options.lease_ms);
 }
 
-int lockd_state_survives(const struct lockd *of)
+int lockd_state_survives(const struct lockd *)
 {
-	(void)of;
 	return survives;
 }
 
-void lockd_state_survives_set(const struct lockd *of)
+void lockd_state_survives_set(const struct lockd *)
 {
-	(void)of;
 	survives = 1;
 }
 
-int lockd_state_survives_clear(const struct lockd *of, struct err *err)
+int lockd_state_survives_clear(const struct lockd *, struct err *)
 {
-	(void)of, (void)err;
 	survives = 0;
 	return 0;
 }
 
-int lockd_state_is_dying(const struct lockd *of)
+int lockd_state_is_dying(const struct lockd *)
 {
-	(void)of;
 	return was_dying;
 }
 
-void daemon_log(enum daemon_weight weight, const char *fmt, ...)
+void daemon_log(enum daemon_weight, const char *, ...)
 {
-	(void)weight, (void)fmt;
 }
 
-void lockd_say(struct lockd *of, enum daemon_weight weight, const char *fmt, ...)
+void lockd_say(struct lockd *, enum daemon_weight, const char *, ...)
 {
-	(void)of, (void)weight, (void)fmt;
 }
 
-void lockd_event(struct lockd *of, enum lockd_topic topic, json_t *fields)
+void lockd_event(struct lockd *, enum lockd_topic, json_t *fields)
 {
-	(void)of, (void)topic;
 	json_decref(fields);
 }
 
@@ -87,21 +80,18 @@ int64_t watch_until_ns(uint32_t ms)
 	return ms;
 }
 
-int watch_link_open(struct watch_link *link, int64_t until_ns)
+int watch_link_open(struct watch_link *, int64_t)
 {
-	(void)link, (void)until_ns;
 	return 0;
 }
 
-int watch_link_send(struct watch_link *link, const struct watch_packet *packet, int64_t until_ns)
+int watch_link_send(struct watch_link *, const struct watch_packet *, int64_t)
 {
-	(void)link, (void)packet, (void)until_ns;
 	return 0;
 }
 
-int watch_link_receive(struct watch_link *link, struct watch_packet *packet, int64_t until_ns)
+int watch_link_receive(struct watch_link *, struct watch_packet *packet, int64_t)
 {
-	(void)link, (void)until_ns;
 	*packet = (struct watch_packet){ .type = WATCH_STATUS,
 					 .status = { .clients = has_former != 0 } };
 	if (is_former_next)
@@ -112,21 +102,18 @@ int watch_link_receive(struct watch_link *link, struct watch_packet *packet, int
 	return 0;
 }
 
-int watch_link_refused(struct watch_link *link, const struct watch_packet *packet)
+int watch_link_refused(struct watch_link *, const struct watch_packet *)
 {
-	(void)link, (void)packet;
 	return -1;
 }
 
-void watch_link_close(struct watch_link *link)
+void watch_link_close(struct watch_link *)
 {
-	(void)link;
 }
 
-int watch_open_since(const char *name, uint32_t deadline_ms, int64_t since_ns,
-		     struct holdfast_watchdog **watchdog, struct holdfast_watchdog_terms *terms)
+int watch_open_since(const char *, uint32_t, int64_t since_ns, struct holdfast_watchdog **watchdog,
+		     struct holdfast_watchdog_terms *terms)
 {
-	(void)name, (void)deadline_ms;
 	client = (struct holdfast_watchdog){ .since_ns = since_ns };
 	*watchdog = &client;
 	terms->proof = HOLDFAST_WATCHDOG_PROOF_HARDWARE;
@@ -141,9 +128,8 @@ int holdfast_watchdog_open(const char *name, uint32_t deadline_ms,
 }
 
 int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns,
-			    struct holdfast_watchdog_terms *terms)
+			    struct holdfast_watchdog_terms *)
 {
-	(void)terms;
 	if (watchdog->refuses)
 		return -1;
 	watchdog->since_ns = since_ns;
@@ -159,11 +145,10 @@ int holdfast_watchdog_close(struct holdfast_watchdog *watchdog)
 
 /* ---- tests ---- */
 
-static int begin(void **state)
+static int begin(void **)
 {
 	struct err err = { 0 };
 
-	(void)state;
 	lockd.options = (struct lockd_options){ .watchdog = 1,
 						.expiry = LOCKD_EXPIRY_LOCKS,
 						.interval_ms = 100,
@@ -176,9 +161,8 @@ static int begin(void **state)
 	return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-	(void)state;
 	lockd.resting = 0;
 	lockd.is_active = 0;
 	has_former = was_dying = 0;
@@ -187,29 +171,26 @@ static int end(void **state)
 }
 
 /* Peers count from the heartbeat. The reset would come later than they believe. */
-static void no_lock_after_a_renewal_beyond_the_lease(void **state)
+static void no_lock_after_a_renewal_beyond_the_lease(void **)
 {
 	const mono_t later = mono_add_ms(stamp, OLD_MS);
 
-	(void)state;
 	lockd_watch_look(&lockd, later);
 	assert_true(client.since_ns == later.ns);
 	assert_false(lockd_watch_may_rest(&lockd, stamp));
 	assert_true(lockd_watch_may_rest(&lockd, later));
 }
 
-static void a_holder_renews_from_its_heartbeat(void **state)
+static void a_holder_renews_from_its_heartbeat(void **)
 {
-	(void)state;
 	lockd.resting = 1;
 	lockd_watch_look(&lockd, mono_add_ms(stamp, OLD_MS));
 	lockd_watch_look(&lockd, mono_add_ms(stamp, LEASE_MS));
 	assert_true(client.since_ns == stamp.ns);
 }
 
-static void no_lock_while_renewals_are_refused(void **state)
+static void no_lock_while_renewals_are_refused(void **)
 {
-	(void)state;
 	client.refuses = 1;
 	lockd_watch_look(&lockd, stamp);
 	assert_false(lockd_watch_may_rest(&lockd, stamp));
@@ -219,11 +200,10 @@ static void no_lock_while_renewals_are_refused(void **state)
 }
 
 /* Peers count from the last heartbeat of the former lockd. */
-static void a_restart_under_a_lock_keeps_the_deadline(void **state)
+static void a_restart_under_a_lock_keeps_the_deadline(void **)
 {
 	struct err err = { 0 };
 
-	(void)state;
 	lockd_watch_close(&lockd);
 	has_former = 1;
 	lockd.resting = 1;
@@ -232,11 +212,10 @@ static void a_restart_under_a_lock_keeps_the_deadline(void **state)
 }
 
 /* The sender of the pill counts from the acknowledgement. */
-static void a_restart_after_a_pill_keeps_the_deadline(void **state)
+static void a_restart_after_a_pill_keeps_the_deadline(void **)
 {
 	struct err err = { 0 };
 
-	(void)state;
 	lockd_watch_close(&lockd);
 	has_former = was_dying = 1;
 	assert_int_equal(lockd_watch_open(&lockd, &err), 0);
@@ -259,9 +238,8 @@ static void follow(enum lockd_expiry expiry)
 }
 
 /* The disks still say that the end of the lease resets this machine, and a fencer believes them. */
-static void a_promised_reset_outlasts_the_option(void **state)
+static void a_promised_reset_outlasts_the_option(void **)
 {
-	(void)state;
 	follow(LOCKD_EXPIRY_NODE);
 	for (int i = 0; i < 2; i++) {
 		follow(LOCKD_EXPIRY_LOCKS);
@@ -274,19 +252,17 @@ static void a_promised_reset_outlasts_the_option(void **state)
 	assert_false(lockd_watch_is_owed(&lockd));
 }
 
-static void an_idle_restart_owes_nothing(void **state)
+static void an_idle_restart_owes_nothing(void **)
 {
 	const mono_t before = clock_now();
 
-	(void)state;
 	follow(LOCKD_EXPIRY_LOCKS);
 	assert_true(client.since_ns >= before.ns);
 	assert_false(lockd_watch_is_owed(&lockd));
 }
 
-static void no_goodbye_under_a_lock(void **state)
+static void no_goodbye_under_a_lock(void **)
 {
-	(void)state;
 	lockd.resting = 1;
 	lockd_watch_hand_over(&lockd);
 	lockd_watch_close(&lockd);
@@ -296,11 +272,10 @@ static void no_goodbye_under_a_lock(void **state)
 	assert_true(client.has_left);
 }
 
-static void watchdog_off_is_refused_while_a_deadline_runs(void **state)
+static void watchdog_off_is_refused_while_a_deadline_runs(void **)
 {
 	struct err err = { 0 };
 
-	(void)state;
 	lockd_watch_close(&lockd);
 	lockd.options.watchdog = 0;
 	assert_int_equal(lockd_watch_open(&lockd, &err), 0);

@@ -18,7 +18,7 @@ static mono_t at(int64_t ms)
 }
 
 /* Told at 100 s. The grace is 3 s, the drain 2 s, and a lease is over after 12 s of silence. */
-static void the_disks_must_agree(void **state)
+static void the_disks_must_agree(void **)
 {
 	static const struct {
 		const char *story;
@@ -37,7 +37,6 @@ static void the_disks_must_agree(void **state)
 		{ "one of two copies", 7, 7, 50000, 200000, 1, OFF_VOID },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
 		const struct off_proof proof = { rows[i].proven, at(100000) };
 		const struct off_facts facts = { .incarnation = rows[i].newest,
@@ -55,7 +54,7 @@ static void the_disks_must_agree(void **state)
 }
 
 /* One story; each row follows the one before. */
-static void only_confirmed_boots_are_remembered(void **state)
+static void only_confirmed_boots_are_remembered(void **)
 {
 	static const struct {
 		const char *story;
@@ -75,7 +74,6 @@ static void only_confirmed_boots_are_remembered(void **state)
 	};
 	struct off_memory memory = { 0 };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
 		const struct off_facts facts = { .incarnation = rows[i].incarnation,
 						 .first = rows[i].first };

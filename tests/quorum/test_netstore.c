@@ -43,7 +43,7 @@ static int is_refused(struct seen *seen, uint64_t revision, uint64_t epoch, uint
 	return seen->has_forgotten != 0;
 }
 
-static void a_store_that_goes_back_stays_refused(void **state)
+static void a_store_that_goes_back_stays_refused(void **)
 {
 	static const unsigned rows[][4] = {
 		/* after revision 10 and block 4.3: revision, epoch, sequence, refused */
@@ -51,7 +51,6 @@ static void a_store_that_goes_back_stays_refused(void **state)
 		{ 11, 4, 2, 1 }, { 11, 3, 9, 1 }, { 11, 0, 0, 1 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
 		struct seen seen = { .identity = 4, .has_forgotten = 1 };
 
@@ -61,13 +60,12 @@ static void a_store_that_goes_back_stays_refused(void **state)
 	}
 }
 
-static void a_server_can_neither_forge_nor_move_a_block(void **state)
+static void a_server_can_neither_forge_nor_move_a_block(void **)
 {
 	struct paxos_block blocks[VIEW_NODES_MAX];
 	struct cluster_key access = { .is_set = 1 };
 	struct netstore_area area;
 
-	(void)state;
 	netstore_access_key(&key, "demo", access.bytes);
 	area = area_with(&access, 4, 3);
 	netstore_unseal(&area, &key, blocks);

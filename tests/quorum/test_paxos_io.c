@@ -57,11 +57,10 @@ static uint32_t sector_of(unsigned d)
 	return d == 1 ? 4096 : 512;
 }
 
-static int submit(unsigned disk, const struct disk_request *request, void *context, struct err *err)
+static int submit(unsigned disk, const struct disk_request *request, void *, struct err *err)
 {
 	struct sent *sent = &queue[queue_count];
 
-	(void)context;
 	if (refuses[disk])
 		return err_set(err, RC_UNREACHABLE, NULL, "refused");
 	assert_true(queue_count < QUEUE_MAX);
@@ -150,9 +149,8 @@ static void paxos_make(unsigned disks, uint32_t incarnation)
 	assert_int_equal(paxos_io_create(&setup, &paxos, &err), 0);
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	uv_loop_init(&loop);
 	for (unsigned d = 0; d < DISKS; d++) {
 		areas[d].super.head.cluster = 77;
@@ -169,9 +167,8 @@ static int set_up(void **state)
 	return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	paxos_io_free(paxos);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	assert_int_equal(uv_loop_close(&loop), 0);
@@ -206,9 +203,8 @@ static void expect_chosen(unsigned d, uint64_t epoch, const char *text)
 	assert_int_equal(record.value.node, NODE);
 }
 
-static void claim_lies_in_the_blocks_of_its_lock(void **state)
+static void claim_lies_in_the_blocks_of_its_lock(void **)
 {
-	(void)state;
 	paxos_make(3, 1);
 	assert_int_equal(claim(4, "mine", LONG_MS), 0);
 	assert_int_equal(answers, 0);
@@ -230,11 +226,10 @@ static void claim_lies_in_the_blocks_of_its_lock(void **state)
 	}
 }
 
-static void known_answer_waits_for_the_loop(void **state)
+static void known_answer_waits_for_the_loop(void **)
 {
 	struct err err;
 
-	(void)state;
 	paxos_make(1, 1);
 	assert_int_equal(claim(1, "mine", LONG_MS), 0);
 	run();
@@ -247,12 +242,11 @@ static void known_answer_waits_for_the_loop(void **state)
 	assert_int_equal(cost.reads + cost.writes, 0);
 }
 
-static void nonsense_is_not_claimed(void **state)
+static void nonsense_is_not_claimed(void **)
 {
 	char longest[PAXOS_VALUE_MAX + 1] = "";
 	struct err err;
 
-	(void)state;
 	paxos_make(1, 1);
 	assert_int_equal(claim(0, "x", LONG_MS), RC_CONFIG);
 	assert_int_equal(claim(1, "", LONG_MS), RC_CONFIG);
@@ -262,11 +256,10 @@ static void nonsense_is_not_claimed(void **state)
 	assert_int_equal(queue_count, 0);
 }
 
-static void refused_requests_are_failures(void **state)
+static void refused_requests_are_failures(void **)
 {
 	struct err err = { 0 };
 
-	(void)state;
 	paxos_make(3, 1);
 	refuses[0] = refuses[2] = 1;
 	assert_int_equal(claim(1, "mine", IO_TIMEOUT_MS), 0);
@@ -282,11 +275,10 @@ static void refused_requests_are_failures(void **state)
 }
 
 /* A write that was told to be late is waited for before the disk gets anything else. */
-static void late_write_keeps_the_disk(void **state)
+static void late_write_keeps_the_disk(void **)
 {
 	struct sent read, write;
 
-	(void)state;
 	paxos_make(1, 1);
 	assert_int_equal(claim(1, "mine", LONG_MS), 0);
 	read = pop(0);
@@ -307,11 +299,10 @@ static void late_write_keeps_the_disk(void **state)
 	assert_int_equal(answer.outcome, PAXOS_GRANTED);
 }
 
-static void answer_for_a_former_life_is_ignored(void **state)
+static void answer_for_a_former_life_is_ignored(void **)
 {
 	struct sent old;
 
-	(void)state;
 	paxos_make(1, 1);
 	assert_int_equal(claim(1, "mine", LONG_MS), 0);
 	old = pop(0);

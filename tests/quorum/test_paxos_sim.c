@@ -66,12 +66,11 @@ static void takes(struct mock_fate *what, int64_t lands_ms, int64_t ends_ms)
 	what->ends_ns = what->lands_ns + between(0, ends_ms) * MONO_NS_PER_MS;
 }
 
-static void fate(struct paxos_world *w, struct claimer *claimer, unsigned disk, int is_write,
+static void fate(struct paxos_world *w, struct claimer *claimer, unsigned, int is_write,
 		 struct mock_fate *what)
 {
 	int is_first = !claimer->core.recovered; /* see what paxos_core.h assumes */
 
-	(void)disk;
 	takes(what, mood.reach, mood.reach);
 	if (chance(mood.errors)) {
 		what->rc = chance(500) ? RC_UNREACHABLE : RC_BUSY;
@@ -90,13 +89,8 @@ static void fate(struct paxos_world *w, struct claimer *claimer, unsigned disk, 
 		what->fault.stale_ms = between(1, 2000);
 }
 
-static void fate_good(struct paxos_world *w, struct claimer *claimer, unsigned disk, int is_write,
-		      struct mock_fate *what)
+static void fate_good(struct paxos_world *, struct claimer *, unsigned, int, struct mock_fate *what)
 {
-	(void)w;
-	(void)claimer;
-	(void)disk;
-	(void)is_write;
 	takes(what, 3, 3);
 }
 
@@ -219,15 +213,13 @@ static void seed_play(uint64_t seed)
 	paxos_world_free(&world);
 }
 
-static void no_seed_decides_twice(void **state)
+static void no_seed_decides_twice(void **)
 {
-	(void)state;
 	sim_play(&world.sim, SEEDS, seed_play);
 }
 
-static void the_seeds_met_everything(void **state)
+static void the_seeds_met_everything(void **)
 {
-	(void)state;
 	print_message("granted %u (after a crash %u), lost %u, decided %u, nothing %u; unknown: "
 		      "passed %u, "
 		      "collisions %u, disks %u, damaged %u, lies %u; crashes %u\n",
@@ -259,9 +251,8 @@ static void expect_cost(uint16_t n, uint64_t epoch, unsigned writes, unsigned re
 
 /* One write and one read on each disk for a claim whose ballot is owned, for any number of nodes; two
  * of each without; the first claim of an incarnation reads its own block first. */
-static void a_free_claim_costs_one_write_and_one_read(void **state)
+static void a_free_claim_costs_one_write_and_one_read(void **)
 {
-	(void)state;
 	for (unsigned disks = 1; disks <= 3; disks++) {
 		paxos_world_init(&world, disks, 3, 512, &config);
 		claimer_start(&world, 1);
@@ -282,9 +273,8 @@ static void a_free_claim_costs_one_write_and_one_read(void **state)
 	}
 }
 
-static void known_decisions_cost_nothing(void **state)
+static void known_decisions_cost_nothing(void **)
 {
-	(void)state;
 	paxos_world_init(&world, 3, 2, 512, &config);
 	claimer_start(&world, 1);
 	claimer_claim(&world, 1, 5, "first", 1000);

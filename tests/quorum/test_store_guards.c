@@ -25,14 +25,13 @@ static const struct view pair = { .epoch = 5,
 				  .lost = 4 };
 
 /* n2 may have decided the same view, and saved it. */
-static void unsaved_decision_keeps_its_proposers(void **state)
+static void unsaved_decision_keeps_its_proposers(void **)
 {
 	const struct store_image image = { .version.identity = 21,
 					   .view = pair,
 					   .blocks[2].bal = 1 };
 	struct store_core core;
 
-	(void)state;
 	store_core_init(&core, start, 1, &image, 2000, 0);
 	store_core_view(&core, &(struct view){ .epoch = pair.epoch + 1 });
 	assert_int_equal(store_core_report(&core, pair.epoch).proposers, node_bit(2));
@@ -42,7 +41,7 @@ static void unsaved_decision_keeps_its_proposers(void **state)
 }
 
 /* n2 is reinstalled. The store that the view names may still come back from a backup. */
-static void witness_of_a_named_store_is_kept(void **state)
+static void witness_of_a_named_store_is_kept(void **)
 {
 	const struct store_image image = { .version.identity = 21,
 					   .view = pair,
@@ -50,7 +49,6 @@ static void witness_of_a_named_store_is_kept(void **state)
 	const struct store_version fresh = { .identity = 23 };
 	struct store_core core;
 
-	(void)state;
 	store_core_init(&core, start, 1, &image, 2000, 0);
 	store_core_heard(&core, 2, &fresh, NULL);
 	assert_int_equal(core.image.witnessed[2].identity, 22);
@@ -59,13 +57,12 @@ static void witness_of_a_named_store_is_kept(void **state)
 	assert_int_equal(core.image.witnessed[2].identity, 23);
 }
 
-static void witness_of_a_later_save_tells_a_backup(void **state)
+static void witness_of_a_later_save_tells_a_backup(void **)
 {
 	const struct store_image image = { .version = { 21, 5, 9 }, .view = pair };
 	const struct store_version its = { .identity = 22 }, later = { 21, 5, 10 };
 	struct store_core core;
 
-	(void)state;
 	store_core_init(&core, start, 1, &image, 2000, 0);
 	store_core_heard(&core, 2, &its, &image.version);
 	assert_false(core.is_rolled_back);
@@ -73,14 +70,13 @@ static void witness_of_a_later_save_tells_a_backup(void **state)
 	assert_true(core.is_rolled_back);
 }
 
-static void untrusted_store_answers_no_request(void **state)
+static void untrusted_store_answers_no_request(void **)
 {
 	const struct store_image image = { .version.identity = 21, .view = pair };
 	const struct store_request read = { .token = 7 };
 	struct store_answer answer;
 	struct store_core core;
 
-	(void)state;
 	store_core_init(&core, start, 1, &image, 2000, 0);
 	store_core_request(&core, 2, pair.epoch, &read);
 	assert_false(store_core_answer(&core, 2, &answer));
@@ -110,16 +106,14 @@ static int arbiter_vouches(unsigned count, uint64_t epoch)
 	return arbiter_core_vouches(&core, &view);
 }
 
-static void arbiter_of_another_era_is_no_witness(void **state)
+static void arbiter_of_another_era_is_no_witness(void **)
 {
-	(void)state;
 	assert_true(arbiter_vouches(1, VIEW_ERA_EPOCHS));
 	assert_false(arbiter_vouches(1, pair.epoch));
 }
 
-static void only_most_arbiters_are_a_witness(void **state)
+static void only_most_arbiters_are_a_witness(void **)
 {
-	(void)state;
 	assert_false(arbiter_vouches(3, VIEW_ERA_EPOCHS));
 }
 
@@ -143,9 +137,8 @@ static int learns_forced(uint64_t forced_from, uint16_t creation)
 	return news.view.epoch != 0;
 }
 
-static void arbiter_teaches_no_other_history(void **state)
+static void arbiter_teaches_no_other_history(void **)
 {
-	(void)state;
 	assert_true(learns_forced(pair.epoch, pair.creation));
 	assert_false(learns_forced(pair.epoch - 1, pair.creation));
 	assert_false(learns_forced(pair.epoch, pair.creation + 1));
@@ -172,22 +165,20 @@ static uint64_t own_sequence_read(uint16_t creation)
 	return news.answer.blocks[STORE_OWN].sequence;
 }
 
-static void block_of_a_former_cluster_proves_no_rollback(void **state)
+static void block_of_a_former_cluster_proves_no_rollback(void **)
 {
-	(void)state;
 	assert_int_equal(own_sequence_read(pair.creation), 9);
 	assert_int_equal(own_sequence_read(pair.creation + 1), 0);
 }
 
 /* S12: locks are refused only when that is told. */
-static void other_history_is_told_of_an_arbiter_that_failed_before(void **state)
+static void other_history_is_told_of_an_arbiter_that_failed_before(void **)
 {
 	struct view view = pair;
 	const struct arbiter_facts facts = { .view = &view };
 	struct arbiter_core core;
 	struct arbiter_out out;
 
-	(void)state;
 	view.settings.arbiters[0] = 31;
 	arbiter_core_init(&core, 1, 2000);
 	arbiter_core_step(&core, &facts, &out);
@@ -202,7 +193,7 @@ static void other_history_is_told_of_an_arbiter_that_failed_before(void **state)
 }
 
 /* A forced view also succeeds the one that it was forced from. It is not the decision of the next epoch. */
-static void arbiter_teaches_no_view_under_another_epoch(void **state)
+static void arbiter_teaches_no_view_under_another_epoch(void **)
 {
 	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
 	struct view view = pair, forced = pair;
@@ -210,7 +201,6 @@ static void arbiter_teaches_no_view_under_another_epoch(void **state)
 	struct arbiter_news news;
 	struct arbiter_out out;
 
-	(void)state;
 	view.settings.arbiters[0] = 31;
 	forced.epoch = VIEW_ERA_EPOCHS;
 	forced.forced_from = pair.epoch;
@@ -222,7 +212,7 @@ static void arbiter_teaches_no_view_under_another_epoch(void **state)
 	assert_int_equal(news.view.epoch, 0);
 }
 
-static void wanted_arbiter_teaches_no_view(void **state)
+static void wanted_arbiter_teaches_no_view(void **)
 {
 	const struct view_settings wanted = { .arbiters = { 31 } };
 	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
@@ -231,7 +221,6 @@ static void wanted_arbiter_teaches_no_view(void **state)
 	struct arbiter_news news;
 	struct arbiter_out out;
 
-	(void)state;
 	foreign.epoch++;
 	store_block_expand(&(struct store_block){ 0 }, &foreign, &blocks[1]);
 	arbiter_core_init(&core, 1, 2000);

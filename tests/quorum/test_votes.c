@@ -78,9 +78,8 @@ static void partitions_check(void)
 	nodes_place(sides, 1);
 }
 
-static void one_side_at_most_and_the_expected_one(void **state)
+static void one_side_at_most_and_the_expected_one(void **)
 {
-	(void)state;
 	each_view(NODES, partitions_check);
 	printf("%lu rows\n", rows);
 }
@@ -138,9 +137,8 @@ static void claims_check(void)
 							  nodes_count(stores >> nodes)));
 }
 
-static void disk_paxos_decides_by_the_same_table(void **state)
+static void disk_paxos_decides_by_the_same_table(void **)
 {
-	(void)state;
 	each_view(NODES, claims_check);
 }
 

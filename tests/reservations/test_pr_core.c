@@ -124,10 +124,9 @@ static void raw(char words[][40])
 		words[4], pr_meaning_word(meaning));
 }
 
-static void run_before(struct pr_world *w, unsigned node, unsigned path,
+static void run_before(struct pr_world *, unsigned node, unsigned path,
 		       const struct pr_action *send)
 {
-	(void)w;
 	for (int i = 0; i < 2; i++) {
 		if (!befores[i].is_set)
 			continue;

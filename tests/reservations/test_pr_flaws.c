@@ -13,20 +13,18 @@
 
 #include "reservations/pr_flaws_io.h"
 
-static void only_a_thin_unit_of_tgtd_leaks(void **state)
+static void only_a_thin_unit_of_tgtd_leaks(void **)
 {
-	(void)state;
 	assert_true(pr_disk_is_leaky(&(struct disk_facts){ .is_tgtd = 1, .is_thin = 1 }));
 	assert_false(pr_disk_is_leaky(&(struct disk_facts){ .is_tgtd = 1 }));
 	assert_false(pr_disk_is_leaky(&(struct disk_facts){ .is_thin = 1 }));
 }
 
-static void a_wait_counts_only_on_the_same_unit(void **state)
+static void a_wait_counts_only_on_the_same_unit(void **)
 {
 	struct disk_facts facts = { .id = "naa.1", .can_await = 1 };
 	struct err err;
 
-	(void)state;
 	assert_int_equal(pr_await_check("disk", &facts, "naa.1", &err), 0);
 	assert_int_equal(pr_await_check("disk", &facts, "naa.2", &err), RC_STATE);
 	facts.can_await = 0;

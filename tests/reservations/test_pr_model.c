@@ -206,9 +206,8 @@ static const struct {
 	{ "SECURITY PROTOCOL OUT", 0xb5, 0, 0, 'w' },
 };
 
-static void test_access_table(void **state)
+static void test_access_table(void **)
 {
-	(void)state;
 	for (size_t t = 0; t < 6; t++) {
 		begin_held(NULL, types[t]);
 		for (size_t c = 0; c < sizeof commands / sizeof commands[0]; c++) {
@@ -241,7 +240,7 @@ static void test_access_table(void **state)
 }
 
 /* Table 46: service actions of others while A holds a reservation; keys are right. */
-static void test_out_table(void **state)
+static void test_out_table(void **)
 {
 	static const struct {
 		enum pr_command command;
@@ -257,7 +256,6 @@ static void test_out_table(void **state)
 		{ PR_PREEMPT_AND_ABORT, 0xaa, "good", "conflict" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		begin_held(NULL, PR_TYPE_EXCLUSIVE_ACCESS);
 		IS(out(B, rows[i].command, 0xbb, rows[i].service_key, PR_TYPE_EXCLUSIVE_ACCESS),
@@ -270,9 +268,8 @@ static void test_out_table(void **state)
 
 /* ---- registering (5.7.7) ---- */
 
-static void test_register(void **state)
+static void test_register(void **)
 {
-	(void)state;
 	begin(NULL);
 	IS(out(A, PR_REGISTER, 1, 0xaa, 0), "conflict"); /* not registered: key 0 */
 	IS(out(A, PR_REGISTER, 0, 0, 0), "good");	 /* nothing done */
@@ -290,9 +287,8 @@ static void test_register(void **state)
 	IS(state_of(), "g=7 keys=");
 }
 
-static void test_unregister_holder(void **state)
+static void test_unregister_holder(void **)
 {
-	(void)state;
 	for (size_t t = 0; t < 6; t++) {
 		int tells = types[t] == PR_TYPE_WRITE_EXCLUSIVE_RO ||
 			    types[t] == PR_TYPE_EXCLUSIVE_ACCESS_RO;
@@ -315,7 +311,7 @@ static void test_unregister_holder(void **state)
 	}
 }
 
-static void test_ports(void **state)
+static void test_ports(void **)
 {
 	const struct pr_initiator others[] = { initiator("iqn.test:b,i,0x1"),
 					       initiator("iqn.test:e") };
@@ -328,7 +324,6 @@ static void test_ports(void **state)
 	struct pr_out all = { .command = PR_REGISTER, .service_key = 0x22, .all_target_ports = 1 };
 	int a2, e;
 
-	(void)state;
 	begin(NULL);
 	a2 = pr_model_nexus(&m, &a, 2);
 	IS(run_out(A, &spec), "5/26/00"); /* nobody of that name is known: none is registered */
@@ -352,11 +347,10 @@ static void test_ports(void **state)
 	IS(state_of(), "g=1 keys=22 we by 22");
 }
 
-static void test_no_room(void **state)
+static void test_no_room(void **)
 {
 	const struct pr_model_limits limits = { .registrations_max = 2 };
 
-	(void)state;
 	begin(&limits);
 	IS(out(A, PR_REGISTER, 0, 0xaa, 0), "good");
 	IS(out(B, PR_REGISTER, 0, 0xbb, 0), "good");
@@ -369,9 +363,8 @@ static void test_no_room(void **state)
 
 /* ---- reserving, releasing, clearing ---- */
 
-static void test_reserve(void **state)
+static void test_reserve(void **)
 {
-	(void)state;
 	begin_held(NULL, PR_TYPE_WRITE_EXCLUSIVE);
 	IS(out(A, PR_RESERVE, 0xaa, 0, PR_TYPE_WRITE_EXCLUSIVE), "good");
 	IS(out(A, PR_RESERVE, 0xaa, 0, PR_TYPE_EXCLUSIVE_ACCESS), "conflict");
@@ -390,9 +383,8 @@ static void test_reserve(void **state)
 	IS(state_of(), "g=3 keys=aa,bb,cc we-ar by 0");
 }
 
-static void test_release(void **state)
+static void test_release(void **)
 {
-	(void)state;
 	for (size_t t = 0; t < 6; t++) {
 		int tells = pr_type_is_shared(types[t]);
 		unsigned other = types[t] == PR_TYPE_WRITE_EXCLUSIVE ? PR_TYPE_EXCLUSIVE_ACCESS
@@ -418,9 +410,8 @@ static void test_release(void **state)
 	IS(ready(A), "6/2A/04");
 }
 
-static void test_clear(void **state)
+static void test_clear(void **)
 {
-	(void)state;
 	begin_held(NULL, PR_TYPE_WRITE_EXCLUSIVE_RO);
 	IS(out(B, PR_CLEAR, 0xaa, 0, 0), "conflict");
 	IS(out(D, PR_CLEAR, 0, 0, 0), "conflict");
@@ -434,9 +425,8 @@ static void test_clear(void **state)
 
 /* ---- preempting (5.7.11.4, 5.7.11.5) ---- */
 
-static void test_preempt(void **state)
+static void test_preempt(void **)
 {
-	(void)state;
 	/* The holder, same type: nobody but the victim is told. */
 	begin_held(NULL, PR_TYPE_WRITE_EXCLUSIVE_RO);
 	IS(out(B, PR_PREEMPT, 0xbb, 0xaa, PR_TYPE_WRITE_EXCLUSIVE_RO), "good");
@@ -490,9 +480,8 @@ static void test_preempt(void **state)
 	IS(ready(B), "6/2A/05");
 }
 
-static void test_preempt_all_registrants(void **state)
+static void test_preempt_all_registrants(void **)
 {
-	(void)state;
 	begin_held(NULL, PR_TYPE_WRITE_EXCLUSIVE_AR);
 	IS(out(B, PR_PREEMPT, 0xbb, 0xaa, PR_TYPE_WRITE_EXCLUSIVE), "good"); /* one of them */
 	IS(state_of(), "g=4 keys=bb,cc we-ar by 0");
@@ -507,9 +496,8 @@ static void test_preempt_all_registrants(void **state)
 	IS(state_of(), "g=6 keys=");
 }
 
-static void test_abort(void **state)
+static void test_abort(void **)
 {
-	(void)state;
 	begin_held(NULL, PR_TYPE_WRITE_EXCLUSIVE_RO);
 	m.nexuses[A].outstanding = 3;
 	m.nexuses[C].outstanding = 1;
@@ -532,7 +520,7 @@ static void test_abort(void **state)
 
 /* ---- moving (5.7.8) ---- */
 
-static void test_move(void **state)
+static void test_move(void **)
 {
 	const struct pr_initiator b = initiator("iqn.test:b,i,0x1"),
 				  d = initiator("iqn.test:d,i,0x1"),
@@ -544,7 +532,6 @@ static void test_move(void **state)
 			       .initiators = &b,
 			       .initiators_count = 1 };
 
-	(void)state;
 	begin(NULL);
 	IS(run_out(A, &move), "5/24/00"); /* nothing to move */
 	begin_held(NULL, PR_TYPE_WRITE_EXCLUSIVE_AR);
@@ -585,9 +572,8 @@ static void test_move(void **state)
 
 /* ---- power, reset, loss ---- */
 
-static void test_power(void **state)
+static void test_power(void **)
 {
-	(void)state;
 	begin_held(NULL, PR_TYPE_WRITE_EXCLUSIVE_RO);
 	pr_model_power_cycle(&m);
 	for (int i = A; i <= D; i++)
@@ -615,9 +601,8 @@ static void test_power(void **state)
 	assert_true(pr_model_holds(&m, A));
 }
 
-static void test_lost(void **state)
+static void test_lost(void **)
 {
-	(void)state;
 	begin_held(NULL, PR_TYPE_WRITE_EXCLUSIVE_RO);
 	IS(out(A, PR_REPLACE_LOST, 0, 0xa1, PR_TYPE_WRITE_EXCLUSIVE), "5/24/00");
 	pr_model_lose(&m);
@@ -634,11 +619,10 @@ static void test_lost(void **state)
 
 /* ---- unit attentions ---- */
 
-static void test_attentions(void **state)
+static void test_attentions(void **)
 {
 	struct pr_model_limits limits = { 0 };
 
-	(void)state;
 	/* INQUIRY and REPORT LUNS leave it, REQUEST SENSE takes it, a conflict goes first. */
 	begin_held(NULL, PR_TYPE_EXCLUSIVE_ACCESS);
 	IS(out(B, PR_PREEMPT, 0xbb, 0xaa, PR_TYPE_EXCLUSIVE_ACCESS), "good");
@@ -670,11 +654,10 @@ static void test_attentions(void **state)
 
 /* ---- commands that are wrong ---- */
 
-static void test_malformed(void **state)
+static void test_malformed(void **)
 {
 	uint8_t cdb[16] = { 0x5f }, list[64] = { 0 };
 
-	(void)state;
 	begin(NULL);
 	for (size_t bytes = 0; bytes <= sizeof list; bytes++) {
 		cdb[8] = (uint8_t)bytes;
@@ -701,14 +684,13 @@ static void test_malformed(void **state)
 
 /* ---- READ FULL STATUS, REPORT CAPABILITIES, and what tgt lacks ---- */
 
-static void test_full_status(void **state)
+static void test_full_status(void **)
 {
 	uint8_t cdb[16] = { 0 };
 	struct pr_full_status walk;
 	struct pr_registration one;
 	char text[PR_INITIATOR_TEXT_BYTES];
 
-	(void)state;
 	pr_in_encode(PR_READ_FULL_STATUS, cdb);
 	for (int all = 0; all < 2; all++) {
 		begin_held(NULL, all ? PR_TYPE_WRITE_EXCLUSIVE_AR : PR_TYPE_WRITE_EXCLUSIVE_RO);
@@ -729,13 +711,12 @@ static void test_full_status(void **state)
 	}
 }
 
-static void test_limits(void **state)
+static void test_limits(void **)
 {
 	struct pr_model_limits tgt;
 	struct pr_capabilities all;
 	uint8_t cdb[16] = { 0 };
 
-	(void)state;
 	pr_model_limits_tgt(&tgt);
 	begin_held(&tgt, PR_TYPE_WRITE_EXCLUSIVE_RO);
 	pr_in_encode(PR_REPORT_CAPABILITIES, cdb);

@@ -103,11 +103,10 @@ static int since(mono_t moment, const struct watch *w)
 /* ---- while it happens ---- */
 
 /* S10: our key is registered anew only in a join, with an admission from after the last ejection. */
-static void on_sent(struct pr_world *at, unsigned node, const struct pr_action *send)
+static void on_sent(struct pr_world *, unsigned node, const struct pr_action *send)
 {
 	const struct watch *w = &watches[node];
 
-	(void)at;
 	if (!pr_command_is_out(send->command) || send->service_key != w->key ||
 	    send->key == w->key || send->command == PR_PREEMPT ||
 	    send->command == PR_PREEMPT_AND_ABORT)
@@ -122,24 +121,17 @@ static void on_sent(struct pr_world *at, unsigned node, const struct pr_action *
 
 static uint64_t keys_before[WORLD_NODES];
 
-static void on_before(struct pr_world *at, unsigned node, unsigned path,
-		      const struct pr_action *send)
+static void on_before(struct pr_world *, unsigned, unsigned, const struct pr_action *)
 {
-	(void)at;
-	(void)node;
-	(void)path;
-	(void)send;
 	for (unsigned n = 0; n < world.nodes_count; n++)
 		keys_before[n] = (uint64_t)key_is_there(watches[n].key);
 }
 
-static void on_after(struct pr_world *at, unsigned node, unsigned path,
-		     const struct pr_action *send, const struct pr_reply *reply)
+static void on_after(struct pr_world *, unsigned node, unsigned, const struct pr_action *send,
+		     const struct pr_reply *reply)
 {
 	struct watch *w = &watches[node];
 
-	(void)at;
-	(void)path;
 	snapshot();
 	if (reply->meaning != PR_MEANS_GOOD || !pr_command_is_out(send->command))
 		return;
@@ -386,11 +378,10 @@ static void heal(void)
 	}
 }
 
-static void run(uint64_t seed)
+static void run(uint64_t)
 {
 	struct pr_model_limits limits = { 0 };
 
-	(void)seed;
 	admissions = 0;
 	if (dice(3) == 0)
 		pr_model_limits_tgt(&limits);
@@ -418,9 +409,8 @@ static void run(uint64_t seed)
 	heal();
 }
 
-static void test_runs(void **state)
+static void test_runs(void **)
 {
-	(void)state;
 	sim_play(&world.sim, RUNS, run);
 }
 

@@ -189,16 +189,14 @@ static void unit_clear(void)
 	assert_int_equal(theirs.reply.meaning, PR_MEANS_GOOD);
 }
 
-static int targets_setup(void **state)
+static int targets_setup(void **)
 {
-	(void)state;
 	pr_target_open(&target);
 	return 0;
 }
 
-static int targets_teardown(void **state)
+static int targets_teardown(void **)
 {
-	(void)state;
 	if (target.kind != PR_TARGET_NONE)
 		unit_clear();
 	pr_target_close(&target);
@@ -373,9 +371,8 @@ static void step_login(int who)
 		fail_msg("%s; %s", err.text, err.next);
 }
 
-static void program(uint64_t seed)
+static void program(uint64_t)
 {
-	(void)seed;
 	clean_slate();
 	for (int i = 0; i < STEPS; i++) {
 		int who = (int)dice(3);
@@ -407,17 +404,15 @@ static void program(uint64_t seed)
 	attentions_drain();
 }
 
-static void test_programs(void **state)
+static void test_programs(void **)
 {
-	(void)state;
 	NEED_TARGET();
 	sim_play(&sim, PROGRAMS, program);
 }
 
 /* What the dice seldom bring about: two unit attentions that wait for one port, and what ends APTPL. */
-static void test_rare(void **state)
+static void test_rare(void **)
 {
-	(void)state;
 	NEED_TARGET();
 	clean_slate();
 	for (int who = 0; who < 2; who++)
@@ -491,10 +486,8 @@ static void access_by_type(uint8_t type)
 	attentions_drain();
 }
 
-static void test_access(void **state)
+static void test_access(void **)
 {
-
-	(void)state;
 	NEED_TARGET();
 	for (size_t t = 0; t < sizeof types / sizeof types[0]; t++)
 		access_by_type(types[t]);
@@ -502,9 +495,8 @@ static void test_access(void **state)
 
 /* ---- sessions ---- */
 
-static void test_stale_sessions(void **state)
+static void test_stale_sessions(void **)
 {
-	(void)state;
 	NEED_TARGET();
 	NEED_SESSIONS();
 	clean_slate();
@@ -537,7 +529,7 @@ static struct scsi_task *other_reads(struct iscsi_context *iscsi, int lun, int a
 	return task;
 }
 
-static void test_other_client(void **state)
+static void test_other_client(void **)
 {
 	struct iscsi_context *iscsi;
 	struct scsi_task *task;
@@ -549,7 +541,6 @@ static void test_other_client(void **state)
 	char portal[64], name[128], other[128];
 	int lun;
 
-	(void)state;
 	NEED_TARGET();
 	NEED_SESSIONS();
 	pr_target_address(&target, portal, name, &lun);
@@ -681,13 +672,12 @@ static const struct pr_result *core_job(int n, enum pr_job_kind kind, uint64_t a
 }
 
 /* The "both win" sequence: whoever was ejected may not come back and eject in turn. */
-static void test_core(void **state)
+static void test_core(void **)
 {
 	const uint64_t a = pr_key_make(7, 1, 1), b = pr_key_make(7, 2, 1);
 	static struct pr_keys keys;
 	struct err err = { 0 };
 
-	(void)state;
 	NEED_TARGET();
 	clean_slate();
 	pr_core_init(&cores[0], a, 10000);

@@ -20,7 +20,7 @@ static struct err err;
 
 /* ---- commands ---- */
 
-static void test_in(void **state)
+static void test_in(void **)
 {
 	static const struct {
 		enum pr_command command;
@@ -33,7 +33,6 @@ static void test_in(void **state)
 		{ PR_READ_FULL_STATUS, 3, PR_ANSWER_BYTES_MAX },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		/* "Persistent reservation in cdb: [5e SA 00 00 00 00 00 LL LL 00]" */
 		const uint8_t want[PR_CDB_BYTES] = { 0x5e, rows[i].action,
@@ -92,9 +91,8 @@ static void check_out(const struct pr_out *out, const uint8_t *cdb, const uint8_
 	((const uint8_t[]){ 0x5f, action, type, 0, 0, 0, 0, 0, length, 0 })
 #define LIST(...) ((const uint8_t[]){ __VA_ARGS__ }), sizeof((uint8_t[]){ __VA_ARGS__ })
 
-static void test_out_basic(void **state)
+static void test_out_basic(void **)
 {
-	(void)state;
 	/* --out --register --param-sark=123abc */
 	check_out(&(struct pr_out){ .command = PR_REGISTER, .service_key = 0x123abc },
 		  CDB(0, 0, 0x18), LIST(KEYS_NONE, KEY_A, KEYS_NONE));
@@ -130,13 +128,12 @@ static void test_out_basic(void **state)
 		  CDB(8, 5, 0x18), LIST(KEYS_NONE, 0, 0, 0, 0, 0, 0, 0, 1, KEYS_NONE));
 }
 
-static void test_out_ports(void **state)
+static void test_out_ports(void **)
 {
 	const struct pr_initiator sas = initiator("sas:5000c50005b32001");
 	const struct pr_initiator fc = initiator("fc:10000000c9f3a571");
 	const struct pr_initiator iscsi = initiator("iqn.1994-05.com.redhat:a,i,0x00023d000001");
 
-	(void)state;
 	/* --out --register --param-sark=123abc -X sas,5000c50005b32001 */
 	check_out(&(struct pr_out){ .command = PR_REGISTER,
 				    .service_key = 0x123abc,
@@ -173,7 +170,7 @@ static void test_out_ports(void **state)
 		       '3', 'd', '0', '0', '0', '0', '0', '1', 0, 0, 0));
 }
 
-static void test_out_refused(void **state)
+static void test_out_refused(void **)
 {
 	const struct pr_initiator ids[PR_INITIATORS_MAX + 1] = { initiator("iqn.a:b") };
 	uint8_t cdb[PR_CDB_BYTES], list[PR_LIST_BYTES_MAX];
@@ -193,7 +190,6 @@ static void test_out_refused(void **state)
 		  .initiators_count = 1 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
 		memset(&err, 0, sizeof err);
 		assert_int_equal(pr_out_encode(&wrong[i], cdb, list, &err), 0);
@@ -229,14 +225,13 @@ static void test_out_refused(void **state)
 		for (uint8_t *copy = memcpy(test_malloc(cut ? cut : 1), data, cut); copy;          \
 		     test_free(copy), copy = NULL)
 
-static void test_keys(void **state)
+static void test_keys(void **)
 {
 	static const uint8_t data[] = { 0, 0, 1, 2, 0, 0, 0, 24,    1,
 					2, 3, 4, 5, 6, 7, 8, KEY_A, KEY_B };
 	static struct pr_keys keys;
 	uint8_t back[sizeof data];
 
-	(void)state;
 	assert_int_equal(pr_keys_in(data, sizeof data, &keys, &err), 0);
 	assert_int_equal(keys.generation, 0x102);
 	assert_int_equal(keys.count, 3);
@@ -266,14 +261,13 @@ static void test_keys(void **state)
 	}
 }
 
-static void test_reservation(void **state)
+static void test_reservation(void **)
 {
 	static const uint8_t none[] = { 0, 0, 0, 7, 0, 0, 0, 0 };
 	static const uint8_t held[] = { 0, 0, 0, 7, 0, 0, 0, 16, KEY_A, 0, 0, 0, 0, 0, 5, 0, 0 };
 	struct pr_reservation reservation;
 	uint8_t wrong[sizeof held], back[sizeof held];
 
-	(void)state;
 	assert_int_equal(pr_reservation_in(none, sizeof none, &reservation, &err), 0);
 	assert_int_equal(reservation.is_held, 0);
 	assert_int_equal(reservation.generation, 7);
@@ -300,7 +294,7 @@ static void test_reservation(void **state)
 	}
 }
 
-static void test_capabilities(void **state)
+static void test_capabilities(void **)
 {
 	/* As LIO answers: CRH, SIP_C, ATP_C, PTPL_C; TMV, PTPL_A; all six types. */
 	static const uint8_t data[] = { 0, 8, 0x1d, 0x81, 0xea, 0x01, 0, 0 };
@@ -309,7 +303,6 @@ static void test_capabilities(void **state)
 	struct pr_capabilities all;
 	uint8_t back[sizeof data];
 
-	(void)state;
 	assert_int_equal(pr_capabilities_in(data, sizeof data, &all, &err), 0);
 	assert_true(all.handles_reserve && all.specifies_ports && all.all_target_ports &&
 		    all.persists && all.persistence_active && all.has_types && !all.replaces_lost);
@@ -327,7 +320,7 @@ static void test_capabilities(void **state)
 			 RC_PROTOCOL);
 }
 
-static void test_full_status(void **state)
+static void test_full_status(void **)
 {
 	struct pr_registration list[4] = {
 		{ .key = 0x123abc,
@@ -351,7 +344,6 @@ static void test_full_status(void **state)
 	struct pr_registration one;
 	struct pr_full_status walk;
 
-	(void)state;
 	assert_int_equal(bytes, 8 + 24 + 48 + 24 + 24 + 24 + 24 + 24);
 	assert_memory_equal(data + 8,
 			    ((const uint8_t[]){ KEY_A, 0, 0, 0, 0, 1,  5,    0, 0, 0,	 0,
@@ -387,7 +379,7 @@ static void test_full_status(void **state)
 
 /* ---- names ---- */
 
-static void test_initiators(void **state)
+static void test_initiators(void **)
 {
 	static const char *const good[] = {
 		"iqn.1994-05.com.redhat:a", "iqn.2026-01.test:n1,i,0x400001370000",
@@ -398,7 +390,6 @@ static void test_initiators(void **state)
 	struct pr_initiator id, back;
 	uint8_t data[PR_TRANSPORT_ID_BYTES_MAX + 4];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
 		size_t used, bytes;
 
@@ -425,7 +416,7 @@ static void test_initiators(void **state)
 	}
 }
 
-static void test_words(void **state)
+static void test_words(void **)
 {
 	char text[PR_KEY_TEXT_BYTES];
 	static const char *const bad[] = {
@@ -436,7 +427,6 @@ static void test_words(void **state)
 	};
 	uint64_t key = pr_key_make(0x0badcafe, 3, 500), read;
 
-	(void)state;
 	assert_true(key == UINT64_C(0x0badcafe000301f4));
 	assert_string_equal(pr_key_text(key, text), "0x0badcafe000301f4");
 	assert_int_equal(pr_key_parse(text, &read, &err), 0);
@@ -480,7 +470,7 @@ static struct pr_reply reply_of(uint8_t key, uint8_t asc, uint8_t ascq, int desc
 	return reply;
 }
 
-static void test_sense(void **state)
+static void test_sense(void **)
 {
 	static const struct {
 		uint8_t key, asc, ascq;
@@ -516,7 +506,6 @@ static void test_sense(void **state)
 		{ 1, 0x17, 0x00, PR_MEANS_GOOD, PR_ATTENTION_NONE },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
 		for (int descriptor = 0; descriptor < 2; descriptor++) {
 			struct pr_reply reply = reply_of(rows[i].key, rows[i].asc, rows[i].ascq,
@@ -527,7 +516,7 @@ static void test_sense(void **state)
 		}
 }
 
-static void test_status(void **state)
+static void test_status(void **)
 {
 	static const uint8_t deferred[] = { 0x71, 0, 6, 0,    0, 0, 0, 10, 0,
 					    0,	  0, 0, 0x2a, 3, 0, 0, 0,  0 };
@@ -535,7 +524,6 @@ static void test_status(void **state)
 	struct pr_reply reply;
 	char text[160];
 
-	(void)state;
 	pr_reply_in(0x18, NULL, 0, &reply);
 	assert_int_equal(reply.meaning, PR_MEANS_CONFLICT);
 	assert_string_equal(pr_reply_text(&reply, text, sizeof text), "RESERVATION CONFLICT");

@@ -301,9 +301,8 @@ FAULT(reservations_fail)
 
 /* ---- clients and the operator ---- */
 
-static void entry_comes(struct sim *sim, struct sim_event *event)
+static void entry_comes(struct sim *sim, struct sim_event *)
 {
-	(void)event;
 	world_append((struct cluster_world *)sim, dice(WORLD_KEYS), 4);
 }
 

@@ -44,12 +44,11 @@ void world_end(struct disk_world *world)
 	free(world->told);
 }
 
-static void answered(struct disk *disk, const struct disk_answer *answer, void *context)
+static void answered(struct disk *, const struct disk_answer *answer, void *context)
 {
 	struct disk_world *world = context;
 	struct told *told;
 
-	(void)disk;
 	assert_true(world->count < ANSWERS_MAX);
 	told = &world->told[world->count++];
 	told->answer = *answer;

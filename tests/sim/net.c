@@ -24,11 +24,10 @@ void net_begin(struct net *net, struct sim *sim, const struct net_link *link,
 			net->links[from][to] = *link;
 }
 
-static void arrive(struct sim *sim, struct sim_event *event)
+static void arrive(struct sim *, struct sim_event *event)
 {
 	struct datagram *it = (struct datagram *)event;
 
-	(void)sim;
 	if (!it->net->links[it->from][it->to].is_cut)
 		it->net->deliver(it->net, it->to, it->from, it->data, it->bytes);
 }

@@ -36,9 +36,8 @@ static void word_at(int64_t ms, const char *text)
 	word->text = text;
 }
 
-static void events_happen_in_their_order(void **state)
+static void events_happen_in_their_order(void **)
 {
-	(void)state;
 	sim_begin(&sim);
 	word_at(12300, "b: claims epoch 7");
 	word_at(5, "a: starts");
@@ -53,9 +52,8 @@ static void events_happen_in_their_order(void **state)
 	assert_int_equal(sim_next(&sim), SIM_NEVER);
 }
 
-static void a_full_trace_keeps_what_is_new(void **state)
+static void a_full_trace_keeps_what_is_new(void **)
 {
-	(void)state;
 	sim_begin(&sim);
 	for (int i = 0; i < SIM_TRACE_BYTES / 8; i++)
 		sim_say(&sim, "line %d", i);
@@ -64,11 +62,10 @@ static void a_full_trace_keeps_what_is_new(void **state)
 	assert_int_equal(strlen(sim.trace), sim.trace_bytes);
 }
 
-static void clocks_drift_and_stand_still(void **state)
+static void clocks_drift_and_stand_still(void **)
 {
 	struct sim_machine machine = { .zero_ns = 7, .ppm = 1000, .reset_at_ns = 3000000000 };
 
-	(void)state;
 	sim_begin(&sim);
 	assert_int_equal(sim_clock(&machine, 1000000000).ns, 1001000007);
 	assert_in_range(sim_clock_reaches(&machine, (mono_t){ 1001000007 }), 1000000000,
@@ -111,13 +108,12 @@ static void send_from(unsigned from, unsigned count)
 				net_send(&net, from, to, &i, sizeof i);
 }
 
-static void a_network_loses_doubles_and_reorders(void **state)
+static void a_network_loses_doubles_and_reorders(void **)
 {
 	const struct net_link link = {
 		.least_ns = 1000, .most_ns = 9000, .lost = 200, .doubled = 100
 	};
 
-	(void)state;
 	random_seed(1);
 	sim_begin(&sim);
 	net_begin(&net, &sim, &link, received);
@@ -130,11 +126,10 @@ static void a_network_loses_doubles_and_reorders(void **state)
 	assert_int_equal(sim_next(&sim), SIM_NEVER);
 }
 
-static void a_cut_takes_what_is_on_its_way(void **state)
+static void a_cut_takes_what_is_on_its_way(void **)
 {
 	const struct net_link link = { .least_ns = 1000, .most_ns = 1000 };
 
-	(void)state;
 	sim_begin(&sim);
 	net_begin(&net, &sim, &link, received);
 	send_from(0, 1);

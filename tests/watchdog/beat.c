@@ -29,9 +29,8 @@
 
 static volatile sig_atomic_t told;
 
-static void signal_note(int number)
+static void signal_note(int)
 {
-	(void)number;
 	told = 1;
 }
 

@@ -67,7 +67,7 @@ static void looks_play(const struct look *looks, size_t count)
 
 #define PLAY(looks) looks_play(looks, sizeof(looks) / sizeof((looks)[0]))
 
-static void pause_is_found_once(void **state)
+static void pause_is_found_once(void **)
 {
 	static const struct look looks[] = {
 		{ "first reading", 1000, 0, 0, 0 },
@@ -78,11 +78,10 @@ static void pause_is_found_once(void **state)
 		{ "all is well", 9100, 68100, 68100, 0 },
 	};
 
-	(void)state;
 	PLAY(looks);
 }
 
-static void pause_corrected_before_the_look_is_found(void **state)
+static void pause_corrected_before_the_look_is_found(void **)
 {
 	static const struct look looks[] = {
 		{ "first reading", 1000, 0, 0, 0 },
@@ -92,11 +91,10 @@ static void pause_corrected_before_the_look_is_found(void **state)
 		{ "the same, not corrected", 4500, 1833500, 933500, 900000 },
 	};
 
-	(void)state;
 	PLAY(looks);
 }
 
-static void setting_the_rtc_is_no_pause(void **state)
+static void setting_the_rtc_is_no_pause(void **)
 {
 	static const struct look looks[] = {
 		{ "the RTC lags by 10 s", 1000, -10000, 0, 0 },
@@ -121,7 +119,6 @@ static void setting_the_rtc_is_no_pause(void **state)
 		{ "set to somewhere else: may be a pause", 2000, 101000, 1000, 100000 },
 	};
 
-	(void)state;
 	PLAY(looks);
 	PLAY(local);
 	PLAY(zone);
@@ -129,7 +126,7 @@ static void setting_the_rtc_is_no_pause(void **state)
 	PLAY(nowhere);
 }
 
-static void other_steps_are_no_pause(void **state)
+static void other_steps_are_no_pause(void **)
 {
 	static const struct look looks[] = {
 		{ "first reading", 1000, 0, 0, 0 },
@@ -141,11 +138,10 @@ static void other_steps_are_no_pause(void **state)
 		{ "and a pause is still found", 606000, 107000, -97000, 5000 },
 	};
 
-	(void)state;
 	PLAY(looks);
 }
 
-static void broken_readings_are_none(void **state)
+static void broken_readings_are_none(void **)
 {
 	static const struct standstill_reading bad[] = {
 		{ { 2000000000 }, -1, NOON * 1000000000, 0 },
@@ -154,7 +150,6 @@ static void broken_readings_are_none(void **state)
 	};
 	struct standstill_core core = { 0 }, before;
 
-	(void)state;
 	assert_int_equal(look_ms(&core, 1000, 0, 0), 0);
 	before = core;
 	for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
@@ -163,12 +158,11 @@ static void broken_readings_are_none(void **state)
 }
 
 /* One bogus reading, low or high, in whatever place, changes nothing. */
-static void one_wrong_reading_is_not_believed(void **state)
+static void one_wrong_reading_is_not_believed(void **)
 {
 	static const int64_t wrong_ms[] = { -100000000000, -3600000, -4000,
 					    4000,	   3600000,  100000000000 };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof wrong_ms / sizeof wrong_ms[0]; i++)
 		for (int64_t at = 0; at < 5; at++) {
 			struct standstill_core core = { 0 };
@@ -213,12 +207,11 @@ static int64_t rtc_set(int64_t phase_ms, int64_t wall_ms, int64_t off_ms, int64_
 }
 
 /* All phases of both seconds, all offsets. */
-static void setting_the_rtc_is_never_a_pause(void **state)
+static void setting_the_rtc_is_never_a_pause(void **)
 {
 	static const int64_t zones_ms[] = { -43200000, -12600000, -900000, 0,
 					    900000,    20700000,  50400000 };
 
-	(void)state;
 	for (int64_t phase_ms = 0; phase_ms < 1000; phase_ms += 50)
 		for (int64_t wall_ms = 0; wall_ms < 1000; wall_ms += 50)
 			for (int64_t off_ms = -10000; off_ms <= 10000; off_ms += 50)
@@ -241,9 +234,8 @@ static void setting_the_rtc_is_never_a_pause(void **state)
 }
 
 /* The wall clock is stepped by time daemons, seen, and written into the RTC. */
-static void stepping_the_clock_and_setting_the_rtc_is_no_pause(void **state)
+static void stepping_the_clock_and_setting_the_rtc_is_no_pause(void **)
 {
-	(void)state;
 	for (int64_t zone_ms = 0; zone_ms <= 7200000; zone_ms += 3600000)
 		for (int64_t phase_ms = 0; phase_ms < 1000; phase_ms += 50)
 			for (int64_t by_ms = 0; by_ms <= 10000; by_ms += 50) {
@@ -259,9 +251,8 @@ static void stepping_the_clock_and_setting_the_rtc_is_no_pause(void **state)
 }
 
 /* An RTC moved forward by a zone is a pause as far as anybody can tell. */
-static void another_zone_is_a_pause(void **state)
+static void another_zone_is_a_pause(void **)
 {
-	(void)state;
 	assert_in_range(rtc_set(0, 0, 0, 3600000, 0), 3599000, 3601000);
 	assert_in_range(rtc_set(0, 0, 7200000, 10800000, 0), 3599000, 3601000);
 }
@@ -279,11 +270,10 @@ static int64_t paused(int64_t phase_ms, int64_t off_ms, int64_t pause_ms, int co
 
 /* Pauses of every length, and around those that look like zones: what the header says is found, and
  * what is not. */
-static void pauses_of_every_length(void **state)
+static void pauses_of_every_length(void **)
 {
 	static const int64_t around_ms[] = { 0, 900000, 3600000, 7200000 };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof around_ms / sizeof around_ms[0]; i++)
 		for (int64_t phase_ms = 0; phase_ms < 1000; phase_ms += 50)
 			for (int64_t off_ms = -10000; off_ms <= 10000; off_ms += 250)
@@ -312,9 +302,8 @@ static void pauses_of_every_length(void **state)
 }
 
 /* Short pauses, one a second, each told once; what a minute hides is less than 8.5 s. */
-static void short_pauses_add_up(void **state)
+static void short_pauses_add_up(void **)
 {
-	(void)state;
 	for (int corrected = 0; corrected < 2; corrected++)
 		for (int64_t phase_ms = 0; phase_ms < 1000; phase_ms += 50)
 			for (int64_t pause_ms = 100; pause_ms <= 5000; pause_ms += 100) {
@@ -336,12 +325,11 @@ static void short_pauses_add_up(void **state)
 }
 
 /* Suspended, or not looked at for long: only the last reading is left to compare with. */
-static void window_ends(void **state)
+static void window_ends(void **)
 {
 	struct standstill_core core = { 0 };
 	int64_t lead_ms = 0;
 
-	(void)state;
 	/* Drift, 0.1 s a minute: never a pause, however much it becomes. */
 	for (int64_t ms = 1000; ms < 24 * 3600000; ms += 1000) {
 		lead_ms = ms / 600;
@@ -350,9 +338,8 @@ static void window_ends(void **state)
 }
 
 /* Every phase of the RTC's second, and readings that take as long as one may. */
-static void rounding_is_no_pause(void **state)
+static void rounding_is_no_pause(void **)
 {
-	(void)state;
 	for (int64_t phase_ms = 0; phase_ms < 1000; phase_ms += 50)
 		for (int64_t gap_ms = 0; gap_ms <= 5000; gap_ms += 50)
 			for (int64_t took_ms = 0; took_ms <= STANDSTILL_READING_MAX_MS;
@@ -386,9 +373,8 @@ static int64_t slewed_ms(int64_t rtc_gain_ms, int64_t raw_gain_ms, int64_t pause
 	return stood_ns / MONO_NS_PER_MS;
 }
 
-static void slewing_is_no_pause_and_hides_none(void **state)
+static void slewing_is_no_pause_and_hides_none(void **)
 {
-	(void)state;
 	assert_int_equal(slewed_ms(111, 111, 0), 0);
 	assert_int_equal(slewed_ms(-91, -91, 0), 0);
 	assert_in_range(slewed_ms(111, 111, 4000), 2500, 5500);

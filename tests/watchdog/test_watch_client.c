@@ -207,13 +207,12 @@ static int renew_until_failure(struct holdfast_watchdog *watchdog,
 
 /* ---- as it should be ---- */
 
-static void test_open_renew_close(void **state)
+static void test_open_renew_close(void **)
 {
 	struct holdfast_watchdog_terms terms = { .why = "x" };
 	struct holdfast_watchdog *watchdog;
 	int64_t before = watch_now_ns(), after, until;
 
-	(void)state;
 	server_start((struct script){ .to_renew = ANSWER_WELL });
 	watchdog = open_well(&terms);
 	assert_int_equal(terms.deadline_ms, 5000);
@@ -242,19 +241,17 @@ static void test_open_renew_close(void **state)
 	assert_int_equal(seen_of(WATCH_GOODBYE), 1);
 }
 
-static void test_close_of_nothing(void **state)
+static void test_close_of_nothing(void **)
 {
-	(void)state;
 	assert_int_equal(holdfast_watchdog_close(NULL), 0);
 }
 
 /* The descriptor is closed by exec and does not block. */
-static void test_descriptor(void **state)
+static void test_descriptor(void **)
 {
 	struct holdfast_watchdog *watchdog;
 	int found = 0;
 
-	(void)state;
 	server_start((struct script){ 0 });
 	watchdog = open_well(NULL);
 	for (int fd = 0; fd < 1024; fd++) {
@@ -291,13 +288,12 @@ static void check_open_fails(int error, const char *why)
 	assert_int_equal(holdfast_watchdog_open("mydb", 5000, &watchdog, NULL), -1);
 }
 
-static void test_open_arguments(void **state)
+static void test_open_arguments(void **)
 {
 	static const char *const names[] = { "", "a b", "01234567890123456789012345678901", "a/b" };
 	struct holdfast_watchdog_terms terms;
 	struct holdfast_watchdog *watchdog;
 
-	(void)state;
 	setenv("HOLDFAST_WATCHDOG_SOCKET", "/nonexistent/watchdog.sock", 1);
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
 		assert_int_equal(holdfast_watchdog_open(names[i], 5000, &watchdog, &terms), -1);
@@ -313,11 +309,10 @@ static void test_open_arguments(void **state)
 	assert_int_equal(errno, EINVAL);
 }
 
-static void test_open_without_watchdogd(void **state)
+static void test_open_without_watchdogd(void **)
 {
 	char longer[200];
 
-	(void)state;
 	setenv("HOLDFAST_WATCHDOG_SOCKET", "/nonexistent/watchdog.sock", 1);
 	check_open_fails(ENOENT, "watchdogd at /nonexistent/watchdog.sock: it does not run; start");
 	memset(longer, 'x', sizeof longer - 1);
@@ -336,7 +331,7 @@ static void test_open_without_watchdogd(void **state)
 	unlink(server.path);
 }
 
-static void test_open_refused(void **state)
+static void test_open_refused(void **)
 {
 	static const struct {
 		enum watch_refusal reason;
@@ -349,7 +344,6 @@ static void test_open_refused(void **state)
 		{ WATCH_REFUSED_MARK, EIO },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		struct holdfast_watchdog_terms terms;
 		struct holdfast_watchdog *watchdog;
@@ -363,7 +357,7 @@ static void test_open_refused(void **state)
 	}
 }
 
-static void test_open_answers(void **state)
+static void test_open_answers(void **)
 {
 	static const struct {
 		enum answer answer;
@@ -379,7 +373,6 @@ static void test_open_answers(void **state)
 		{ ANSWER_NOT, ETIMEDOUT, "no answer" },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		struct holdfast_watchdog_terms terms;
 		struct holdfast_watchdog *watchdog;
@@ -412,9 +405,8 @@ static void *server_run_twice(void *arg)
 	return server_run(arg);
 }
 
-static void test_open_takes_over_what_was_answered_too_late(void **state)
+static void test_open_takes_over_what_was_answered_too_late(void **)
 {
-	(void)state;
 	server_listen(SOCK_SEQPACKET);
 	server.script.to_register = ANSWER_NOT;
 	server.answers_at_shutdown = 1;
@@ -426,12 +418,11 @@ static void test_open_takes_over_what_was_answered_too_late(void **state)
 }
 
 /* Nobody accepts: the backlog is full, and the wait has its bound all the same. */
-static void test_open_with_full_backlog(void **state)
+static void test_open_with_full_backlog(void **)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	int fds[8];
 
-	(void)state;
 	server_listen(SOCK_SEQPACKET);
 	snprintf(address.sun_path, sizeof address.sun_path, "%s", server.path);
 	for (size_t i = 0; i < 8; i++) {
@@ -448,12 +439,11 @@ static void test_open_with_full_backlog(void **state)
 
 /* ---- renew ---- */
 
-static void test_renew_in_the_future(void **state)
+static void test_renew_in_the_future(void **)
 {
 	struct holdfast_watchdog_terms terms;
 	struct holdfast_watchdog *watchdog;
 
-	(void)state;
 	server_start((struct script){ 0 });
 	watchdog = open_well(NULL);
 	assert_int_equal(holdfast_watchdog_renew(watchdog, watch_until_ns(60000), &terms), -1);
@@ -489,9 +479,8 @@ static void check_renew_fails(struct script script, int error, const char *why)
 	assert_int_equal(seen_of(WATCH_GOODBYE), 0);
 }
 
-static void test_renew_fails(void **state)
+static void test_renew_fails(void **)
 {
-	(void)state;
 	check_renew_fails(
 		(struct script){ .to_renew = ANSWER_REFUSE, .reason = WATCH_REFUSED_LATE },
 		ECANCELED, "mydb: too late; stop");
@@ -506,12 +495,11 @@ static void test_renew_fails(void **state)
 }
 
 /* Nobody reads: no call blocks, and the silence is told before the socket is full. */
-static void test_renew_unread(void **state)
+static void test_renew_unread(void **)
 {
 	struct holdfast_watchdog_terms terms;
 	struct holdfast_watchdog *watchdog;
 
-	(void)state;
 	server_start((struct script){ .to_renew = ANSWER_STOP });
 	watchdog = open_well(NULL);
 	assert_int_equal(renew_until_failure(watchdog, &terms), EAGAIN);
@@ -525,12 +513,11 @@ static void test_renew_unread(void **state)
 }
 
 /* It reads, but answers nothing. */
-static void test_renew_unanswered(void **state)
+static void test_renew_unanswered(void **)
 {
 	struct holdfast_watchdog_terms terms;
 	struct holdfast_watchdog *watchdog;
 
-	(void)state;
 	server_start((struct script){ .to_renew = ANSWER_NOT });
 	watchdog = open_well(NULL);
 	assert_int_equal(renew_until_failure(watchdog, &terms), EAGAIN);
@@ -541,7 +528,7 @@ static void test_renew_unanswered(void **state)
 
 /* ---- close ---- */
 
-static void test_close_fails(void **state)
+static void test_close_fails(void **)
 {
 	static const struct {
 		enum answer answer;
@@ -551,7 +538,6 @@ static void test_close_fails(void **state)
 		{ ANSWER_GARBAGE, EPROTO }, { ANSWER_STRANGE, EPROTO },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		struct holdfast_watchdog *watchdog;
 

@@ -32,9 +32,8 @@ static void step(int64_t ms, struct watch_event event)
 }
 
 /* A client whose deadline comes at 11000 ms. */
-static int begin(void **state)
+static int begin(void **)
 {
-	(void)state;
 	watch_init(&core, &config, at(1000));
 	step(1000,
 	     (struct watch_event){ WATCH_EVENT_REGISTER, .name = "db", .deadline_ms = 10000 });
@@ -64,34 +63,30 @@ static void expires_at(int64_t ms)
 	assert_int_equal(core.state, WATCH_STATE_EXPIRED);
 }
 
-static void a_deadline_keeps_its_moment(void **state)
+static void a_deadline_keeps_its_moment(void **)
 {
-	(void)state;
 	restart(5000);
 	expires_at(11000);
 }
 
-static void a_late_successor_does_not_pet(void **state)
+static void a_late_successor_does_not_pet(void **)
 {
-	(void)state;
 	restart(11000);
 	step(11000, (struct watch_event){ .kind = WATCH_EVENT_TICK });
 	assert_int_equal(core.pets, 0);
 	assert_int_equal(out.actions[out.count - 1].kind, WATCH_ACTION_RESET);
 }
 
-static void a_standstill_still_counts(void **state)
+static void a_standstill_still_counts(void **)
 {
-	(void)state;
 	step(3000, (struct watch_event){ WATCH_EVENT_TICK, .stood_ns = at(4000).ns });
 	restart(4000);
 	step(4000, (struct watch_event){ WATCH_EVENT_RENEW, .since_ns = at(2000).ns });
 	expires_at(8000);
 }
 
-static void a_failed_device_still_proves_nothing(void **state)
+static void a_failed_device_still_proves_nothing(void **)
 {
-	(void)state;
 	step(2000, (struct watch_event){ WATCH_EVENT_PETTED, .errors = { 5 } });
 	restart(3000);
 	assert_int_equal(watch_core_proof(&core), WATCH_PROOF_NONE);

@@ -58,23 +58,18 @@ mono_t device_clock(void)
 }
 
 /* The wall clock follows ours. At some times of day the real one agrees with the file, up to a time zone. */
-int clock_gettime(clockid_t clock, struct timespec *time)
+int clock_gettime(clockid_t, struct timespec *time)
 {
-	(void)clock;
 	*time = (struct timespec){ NOON + boot_ms / 1000, boot_ms % 1000 * MONO_NS_PER_MS };
 	return 0;
 }
 
-void log_line(const char *fmt, ...)
+void log_line(const char *, ...)
 {
-	(void)fmt;
 }
 
-ssize_t small_file_read(const char *file, char *text, size_t size)
+ssize_t small_file_read(const char *, char *, size_t)
 {
-	(void)file;
-	(void)text;
-	(void)size;
 	return -1;
 }
 
@@ -85,9 +80,8 @@ static int64_t look_ms(int must)
 	return outside_look(must) / MONO_NS_PER_MS;
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
-	(void)state;
 	boot_ms += 100000;
 	next_text = NULL;
 	clock_set(boot_ms / 1000);
@@ -95,7 +89,7 @@ static int begin(void **state)
 	return 0;
 }
 
-static void only_whole_numbers_are_readings(void **state)
+static void only_whole_numbers_are_readings(void **)
 {
 	static const char *const none[] = { "",
 					    "\n",
@@ -110,7 +104,6 @@ static void only_whole_numbers_are_readings(void **state)
 					    "+12",
 					    "99999999999999999999999" };
 
-	(void)state;
 	for (size_t i = 0; i < sizeof none / sizeof none[0]; i++) {
 		clock_write(none[i]);
 		assert_int_equal(look_ms(1), 0);
@@ -125,9 +118,8 @@ static void only_whole_numbers_are_readings(void **state)
 	assert_true(outside_works());
 }
 
-static void it_is_read_so_often_and_no_more(void **state)
+static void it_is_read_so_often_and_no_more(void **)
 {
-	(void)state;
 	clock_set(boot_ms / 1000 + 30);
 	boot_ms += OUTSIDE_LOOK_MIN_MS - 1;
 	for (int i = 0; i < 100; i++)
@@ -137,16 +129,14 @@ static void it_is_read_so_often_and_no_more(void **state)
 	assert_in_range(look_ms(0), 28500, 31500);
 }
 
-static void a_setting_of_the_clock_is_looked_at_all_the_same(void **state)
+static void a_setting_of_the_clock_is_looked_at_all_the_same(void **)
 {
-	(void)state;
 	clock_set(boot_ms / 1000 + 30);
 	assert_in_range(look_ms(1), 28500, 31500);
 }
 
-static void what_was_before_the_first_client_does_not_count(void **state)
+static void what_was_before_the_first_client_does_not_count(void **)
 {
-	(void)state;
 	boot_ms += 5000;
 	clock_set(boot_ms / 1000 + 300);
 	outside_begin();
@@ -163,12 +153,11 @@ static void what_was_before_the_first_client_does_not_count(void **state)
 }
 
 /* The first reading of a look is wrong, the second one is right. */
-static void a_wrong_reading_is_taken_again(void **state)
+static void a_wrong_reading_is_taken_again(void **)
 {
 	static const char *const wrong[] = { "1700000000\n", "1900000000\n" };
 	char right[32];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
 		boot_ms += 1000;
 		snprintf(right, sizeof right, "%lld\n", (long long)(NOON + boot_ms / 1000));
@@ -183,11 +172,10 @@ static void a_wrong_reading_is_taken_again(void **state)
 	}
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
 	int fd = mkstemp(path);
 
-	(void)state;
 	if (fd < 0)
 		return -1;
 	close(fd);
@@ -195,9 +183,8 @@ static int setup(void **state)
 	return outside_open(path);
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-	(void)state;
 	return unlink(path);
 }
 

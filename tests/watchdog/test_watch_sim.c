@@ -535,9 +535,8 @@ static void run_count(uint64_t seed)
 	ends[sim.core.state]++;
 }
 
-static void machines_are_safe(void **state)
+static void machines_are_safe(void **)
 {
-	(void)state;
 	sim_play(&kit, RUNS, run_count);
 	/* The runs must reach every state, or they judge nothing. */
 	for (size_t i = 0; i < 4 && sim_runs(RUNS) >= RUNS; i++)

@@ -53,9 +53,8 @@ static void put_link(const char *name, const char *target)
 	assert_int_equal(symlink(target, path), 0);
 }
 
-static int tree_make(void **state)
+static int tree_make(void **)
 {
-	(void)state;
 	if (!mkdtemp(root))
 		return -1;
 	put("watchdog0/dev", "1:3\n");
@@ -93,21 +92,19 @@ static int tree_make(void **state)
 	return 0;
 }
 
-static int tree_remove(void **state)
+static int tree_remove(void **)
 {
 	char command[64];
 
-	(void)state;
 	snprintf(command, sizeof command, "rm -r %s", root);
 	/* NOLINTNEXTLINE(bugprone-command-processor,cert-env33-c) */
 	return system(command);
 }
 
-static void test_hardware(void **state)
+static void test_hardware(void **)
 {
 	struct watch_sysfs f;
 
-	(void)state;
 	assert_int_equal(watch_sysfs_read(root, "/dev/null", &f), 0);
 	assert_int_equal(f.number, 0);
 	assert_string_equal(f.path, "/dev/watchdog0");
@@ -127,11 +124,10 @@ static void test_hardware(void **state)
 	assert_int_equal(f.options, 0x8180);
 }
 
-static void test_software(void **state)
+static void test_software(void **)
 {
 	struct watch_sysfs f;
 
-	(void)state;
 	assert_int_equal(watch_sysfs_read(root, "/dev/zero", &f), 0);
 	assert_int_equal(f.number, 3);
 	assert_string_equal(f.driver, "softdog");
@@ -146,11 +142,10 @@ static void test_software(void **state)
 	assert_string_equal(f.governors, "");
 }
 
-static void test_odd(void **state)
+static void test_odd(void **)
 {
 	struct watch_sysfs f[WATCH_SYSFS_DEVICES_MAX];
 
-	(void)state;
 	assert_int_equal(watch_sysfs_list(root, f, WATCH_SYSFS_DEVICES_MAX), 3);
 	assert_int_equal(f[0].number, 0);
 	assert_int_equal(f[1].number, 3);
@@ -167,12 +162,11 @@ static void test_odd(void **state)
 	assert_int_equal(watch_sysfs_list("/nonexistent", f, WATCH_SYSFS_DEVICES_MAX), 0);
 }
 
-static void test_names_of_devices(void **state)
+static void test_names_of_devices(void **)
 {
 	struct watch_sysfs f;
 	char link[128];
 
-	(void)state;
 	snprintf(link, sizeof link, "%s/by-name", root);
 	assert_int_equal(symlink("/dev/zero", link), 0);
 	assert_int_equal(watch_sysfs_read(root, link, &f), 0);

@@ -88,9 +88,8 @@ static void check_bytes(const struct watch_packet *packet, const uint8_t *wanted
 #define NUL4 0, 0, 0, 0
 #define NUL16 NUL4, NUL4, NUL4, NUL4
 
-static void test_golden_of_clients(void **state)
+static void test_golden_of_clients(void **)
 {
-	(void)state;
 	CHECK_BYTES(packet_of(WATCH_REGISTER), 'H', 'F', 'W', 'D', 1, 0, 1, 0, 56, 0, 0, 0, 'm',
 		    'y', 'd', 'b', NUL4, NUL4, NUL4, NUL16, 0x88, 0x13, 0, 0, 0x18, 0x17, 0x16,
 		    0x15, 0x14, 0x13, 0x12, 0x11);
@@ -101,12 +100,11 @@ static void test_golden_of_clients(void **state)
 	CHECK_BYTES(packet_of(WATCH_TEST), 'H', 'F', 'W', 'D', 1, 0, 5, 0, 13, 0, 0, 0, 1);
 }
 
-static void test_golden_of_watchdogd(void **state)
+static void test_golden_of_watchdogd(void **)
 {
 	uint8_t refused[HEADER + 3 + 2 * WATCH_TEXT_BYTES] = { 'H',  'F', 'W', 'D', 1, 0,   66, 0,
 							       0x8f, 1,	  0,   0,   7, 0xb, 0xa };
 
-	(void)state;
 	CHECK_BYTES(packet_of(WATCH_TERMS), 'H', 'F', 'W', 'D', 1, 0, 64, 0, 26, 0, 0, 0, 0x88,
 		    0x13, 0, 0, 0x10, 0x27, 0, 0, 0x92, 0x3b, 0, 0, 2, 2);
 	CHECK_BYTES(packet_of(WATCH_BYE), 'H', 'F', 'W', 'D', 1, 0, 65, 0, 12, 0, 0, 0);
@@ -129,9 +127,8 @@ static void test_golden_of_watchdogd(void **state)
 
 /* ---- round trips ---- */
 
-static void test_round_trips(void **state)
+static void test_round_trips(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < PACKETS; i++) {
 		uint8_t bytes[WATCH_WIRE_BYTES_MAX], again[WATCH_WIRE_BYTES_MAX];
 		size_t length = encode(&packets[i], bytes);
@@ -144,12 +141,11 @@ static void test_round_trips(void **state)
 	}
 }
 
-static void test_fields_come_back(void **state)
+static void test_fields_come_back(void **)
 {
 	uint8_t bytes[WATCH_WIRE_BYTES_MAX] = { 0 };
 	struct watch_packet back;
 
-	(void)state;
 	assert_int_equal(decode(bytes, encode(packet_of(WATCH_RENEW), bytes), &back), 0);
 	assert_true(back.since_ns == 0x0102030405060708);
 	assert_int_equal(decode(bytes, encode(packet_of(WATCH_REGISTER), bytes), &back), 0);
@@ -170,12 +166,11 @@ static void test_fields_come_back(void **state)
 }
 
 /* What follows the end of a text stays here. */
-static void test_nothing_leaks_behind_text(void **state)
+static void test_nothing_leaks_behind_text(void **)
 {
 	struct watch_packet packet = { .type = WATCH_REGISTER }, back;
 	uint8_t bytes[WATCH_WIRE_BYTES_MAX] = { 0 };
 
-	(void)state;
 	memset(packet.reg.name, 's', sizeof packet.reg.name);
 	memcpy(packet.reg.name, "ab", 3);
 	assert_int_equal(decode(bytes, encode(&packet, bytes), &back), 0);
@@ -199,9 +194,8 @@ static void check_refused(const uint8_t *bytes, size_t length, int rc)
 	assert_memory_equal(&back, &nothing, sizeof back);
 }
 
-static void test_truncated(void **state)
+static void test_truncated(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < PACKETS; i++) {
 		uint8_t bytes[WATCH_WIRE_BYTES_MAX];
 		size_t length = encode(&packets[i], bytes);
@@ -217,9 +211,8 @@ static void test_truncated(void **state)
 	}
 }
 
-static void test_too_long(void **state)
+static void test_too_long(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < PACKETS; i++) {
 		uint8_t bytes[WATCH_WIRE_BYTES_MAX + 1] = { 0 };
 		size_t length = watch_wire_out(&packets[i], bytes);
@@ -235,12 +228,11 @@ static void test_too_long(void **state)
 	}
 }
 
-static void test_foreign(void **state)
+static void test_foreign(void **)
 {
 	uint8_t bytes[WATCH_WIRE_BYTES_MAX], other[WATCH_WIRE_BYTES_MAX];
 	size_t length = encode(packet_of(WATCH_QUERY), bytes);
 
-	(void)state;
 	for (size_t i = 0; i < 4; i++) {
 		memcpy(other, bytes, length);
 		other[i] ^= 0x20;
@@ -267,12 +259,11 @@ static int type_is_known(unsigned type)
 	return 0;
 }
 
-static void test_unknown_types(void **state)
+static void test_unknown_types(void **)
 {
 	uint8_t bytes[WATCH_WIRE_BYTES_MAX];
 	size_t length = encode(packet_of(WATCH_QUERY), bytes);
 
-	(void)state;
 	for (unsigned type = 0; type <= UINT16_MAX; type++) {
 		bytes[6] = (uint8_t)type;
 		bytes[7] = (uint8_t)(type >> 8);
@@ -281,7 +272,7 @@ static void test_unknown_types(void **state)
 	}
 }
 
-static void test_choices(void **state)
+static void test_choices(void **)
 {
 	static const struct {
 		size_t at;
@@ -295,7 +286,6 @@ static void test_choices(void **state)
 		{ 60, WATCH_STATUS, 1 }, { 60, WATCH_CLIENT, 1 },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		uint8_t bytes[WATCH_WIRE_BYTES_MAX];
 		size_t length = encode(packet_of(rows[i].type), bytes);
@@ -312,7 +302,7 @@ static void test_choices(void **state)
 	}
 }
 
-static void test_texts(void **state)
+static void test_texts(void **)
 {
 	static const struct {
 		size_t at, size;
@@ -327,7 +317,6 @@ static void test_texts(void **state)
 		{ 0, WATCH_NAME_BYTES, WATCH_CLIENT },
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
 		uint8_t bytes[WATCH_WIRE_BYTES_MAX], *text = bytes + HEADER + rows[i].at;
 		size_t length = encode(packet_of(rows[i].type), bytes);
@@ -351,12 +340,11 @@ static void test_texts(void **state)
 
 /* ---- sizes, words, names ---- */
 
-static void test_sizes_and_words(void **state)
+static void test_sizes_and_words(void **)
 {
 	uint8_t bytes[WATCH_WIRE_BYTES_MAX];
 	struct watch_packet packet = *packet_of(WATCH_TERMS);
 
-	(void)state;
 	for (size_t i = 0; i < PACKETS; i++)
 		assert_true(watch_wire_out(&packets[i], bytes) <= WATCH_WIRE_BYTES_MAX);
 	assert_string_equal(watch_proof_word(packet.terms.proof), "hardware");
@@ -367,9 +355,8 @@ static void test_sizes_and_words(void **state)
 	assert_string_equal(watch_expiry_word(4), "unknown");
 }
 
-static void test_names(void **state)
+static void test_names(void **)
 {
-	(void)state;
 	assert_true(watch_name_is_valid("mydb"));
 	assert_true(watch_name_is_valid("a.B_9-"));
 	assert_true(watch_name_is_valid("0123456789012345678901234567890"));

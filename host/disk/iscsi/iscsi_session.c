@@ -116,12 +116,11 @@ static enum pump_end session_pump(struct iscsi_session *session, mono_t until)
 	return PUMP_DONE;
 }
 
-static void wait_over(struct iscsi_context *context, int status, void *data, void *private)
+static void wait_over(struct iscsi_context *context, int status, void *, void *private)
 {
 	struct iscsi_session *session = private;
 	const char *said = iscsi_get_error(context);
 
-	(void)data;
 	if (session->wait.is_over)
 		return;
 	session->wait.is_over = 1;
@@ -160,11 +159,10 @@ static void isid_set(struct iscsi_context *context, const uint8_t isid[6])
  * It also lets a target skip the security stage. Only its log tells what has come. */
 static int has_chap_response;
 
-static void login_overhear(int level, const char *message)
+static void login_overhear(int, const char *message)
 {
 	static const char head[] = "TargetLoginReply: CHAP_R=0x";
 
-	(void)level;
 	if (strncmp(message, head, sizeof head - 1) != 0)
 		return;
 	message += sizeof head - 1;

@@ -166,9 +166,8 @@ static int turn(void)
 	return !fds[ENDS + 1].revents;
 }
 
-static void woken(int number)
+static void woken(int)
 {
-	(void)number;
 }
 
 int main(void)

@@ -19,44 +19,38 @@ mono_t clock_now(void)
 	return now;
 }
 
-void clock_sleep_until(mono_t when)
+void clock_sleep_until(mono_t)
 {
-	(void)when;
 	fail();
 }
 
-int boot_timer_init(struct boot_timer *timer, uv_loop_t *loop,
-		    void (*fired)(struct boot_timer *timer), void *data)
+int boot_timer_init(struct boot_timer *timer, uv_loop_t *, void (*)(struct boot_timer *timer),
+		    void *)
 {
-	(void)timer, (void)loop, (void)fired, (void)data;
+	(void)timer;
 	return 0;
 }
 
-void boot_timer_set(struct boot_timer *timer, mono_t when)
+void boot_timer_set(struct boot_timer *, mono_t)
 {
-	(void)timer, (void)when;
 }
 
-int member_io_load(struct member_io *io, uint8_t data[MEMBER_BYTES_MAX + 1], size_t *bytes,
-		   struct err *err)
+int member_io_load(struct member_io *, uint8_t data[MEMBER_BYTES_MAX + 1], size_t *bytes,
+		   struct err *)
 {
 	static struct log empty;
 
-	(void)io, (void)err;
 	*bytes = world.image.version.identity ? member_out(data, 1, &world.image, &empty) : 0;
 	return 0;
 }
 
-int member_io_check(const struct member_io *io, uint8_t scratch[MEMBER_BYTES_MAX + 1],
-		    struct err *err)
+int member_io_check(const struct member_io *, uint8_t[MEMBER_BYTES_MAX + 1], struct err *)
 {
-	(void)io, (void)scratch, (void)err;
 	return 0;
 }
 
-void member_io_save(struct member_io *io, uv_loop_t *loop, const uint8_t *data, size_t bytes)
+void member_io_save(struct member_io *io, uv_loop_t *, const uint8_t *, size_t)
 {
-	(void)loop, (void)data, (void)bytes;
 	world.saving = io;
 }
 
@@ -84,15 +78,13 @@ int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done
 	return 0;
 }
 
-int cluster_key_read(const char *path, struct cluster_key *key, struct err *err)
+int cluster_key_read(const char *, struct cluster_key *, struct err *)
 {
-	(void)path, (void)key, (void)err;
 	return 0;
 }
 
-void cluster_key_wipe(struct cluster_key *key)
+void cluster_key_wipe(struct cluster_key *)
 {
-	(void)key;
 }
 
 const char *cluster_key_path(void)
@@ -101,41 +93,36 @@ const char *cluster_key_path(void)
 }
 
 /* The write of a configuration, which fails. */
-int uv_queue_work(uv_loop_t *loop, uv_work_t *work, uv_work_cb run, uv_after_work_cb done)
+int uv_queue_work(uv_loop_t *, uv_work_t *work, uv_work_cb run, uv_after_work_cb done)
 {
-	(void)loop;
 	world.writes++;
 	run(work);
 	done(work, 0);
 	return 0;
 }
 
-int program_find(const char *name, char path[PATH_MAX], struct err *err)
+int program_find(const char *name, char path[PATH_MAX], struct err *)
 {
-	(void)err;
 	snprintf(path, PATH_MAX, "%s", name);
 	return 0;
 }
 
-struct child *child_start(struct child_host *host, const struct child_spec *spec, child_done done,
-			  void *arg, struct err *err)
+struct child *child_start(struct child_host *, const struct child_spec *, child_done done,
+			  void *arg, struct err *)
 {
-	(void)host, (void)spec, (void)err;
 	world.fencer_ends = done;
 	world.fencer = arg;
 	return arg;
 }
 
-void child_kill(struct child *child, int hard)
+void child_kill(struct child *, int)
 {
-	(void)child, (void)hard;
 	world.fencer_is_killed = 1;
 }
 
-int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns,
+int holdfast_watchdog_renew(struct holdfast_watchdog *, int64_t since_ns,
 			    struct holdfast_watchdog_terms *terms)
 {
-	(void)watchdog;
 	world.watchdog_since.ns = since_ns;
 	*terms = (struct holdfast_watchdog_terms){ .device_ms = conf.watchdog_ms +
 								world.watchdog_late_ms,
@@ -176,9 +163,8 @@ int holdfast_watchdog_close(struct holdfast_watchdog *watchdog)
 
 /* ---- the rest of clusterd ---- */
 
-const char *clusterd_name(const struct clusterd *daemon, unsigned node)
+const char *clusterd_name(const struct clusterd *, unsigned node)
 {
-	(void)daemon;
 	return node == 1 ? "n1" : "n2";
 }
 
@@ -192,57 +178,48 @@ struct clusterd_arbiter *clusterd_arbiter_of(struct clusterd *daemon, uint64_t i
 	return identity == daemon->arbiters[0].identity ? daemon->arbiters : NULL;
 }
 
-int clusterd_is_paused(const struct clusterd *daemon, unsigned node)
+int clusterd_is_paused(const struct clusterd *, unsigned)
 {
-	(void)daemon, (void)node;
 	return 0;
 }
 
-const char *clusterd_list(const struct clusterd *daemon, nodes_t nodes, struct clusterd_list *list)
+const char *clusterd_list(const struct clusterd *, nodes_t, struct clusterd_list *)
 {
-	(void)daemon, (void)nodes, (void)list;
 	return "some";
 }
 
-const char *clusterd_asker(const struct rpc_call *call)
+const char *clusterd_asker(const struct rpc_call *)
 {
-	(void)call;
 	return "root";
 }
 
-enum cluster_role role_of(const struct cluster_conf *of, const json_t *request)
+enum cluster_role role_of(const struct cluster_conf *, const json_t *)
 {
-	(void)of, (void)request;
 	return ROLE_ROOT;
 }
 
-int role_is_root(const json_t *request)
+int role_is_root(const json_t *)
 {
-	(void)request;
 	return 1;
 }
 
-uint64_t clusterd_table_version(const struct clusterd *daemon)
+uint64_t clusterd_table_version(const struct clusterd *)
 {
-	(void)daemon;
 	return world.table_version;
 }
 
-void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weight weight,
-		    json_t *fields, const char *fmt, ...)
+void clusterd_event(struct clusterd *, const char *, enum daemon_weight, json_t *fields,
+		    const char *, ...)
 {
-	(void)daemon, (void)kind, (void)weight, (void)fmt;
 	json_decref(fields);
 }
 
-void clusterd_alarm(struct clusterd *daemon, const char *what, const struct err *err)
+void clusterd_alarm(struct clusterd *, const char *, const struct err *)
 {
-	(void)daemon, (void)what, (void)err;
 }
 
-json_t *clusterd_why(const struct err *err)
+json_t *clusterd_why(const struct err *)
 {
-	(void)err;
 	abort();
 }
 
@@ -258,43 +235,37 @@ void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err 
 	world.applied = err ? *err : (struct err){ 0 };
 }
 
-void clusterd_call_pass(struct rpc_call *call, struct rpc_link *link, json_t *fields)
+void clusterd_call_pass(struct rpc_call *, struct rpc_link *, json_t *)
 {
-	(void)call, (void)link, (void)fields;
 	fail();
 }
 
-int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
-		 void *context, struct err *err)
+int clusterd_ask(struct clusterd *, const char *op, json_t *fields, rpc_done *done, void *context,
+		 struct err *err)
 {
-	(void)daemon;
 	return rpc_link_ask(NULL, op, fields, done, context, err);
 }
 
-void packet_disks_send(const struct clusterd *daemon, unsigned to, uint64_t token, uint64_t id)
+void packet_disks_send(const struct clusterd *, unsigned, uint64_t token, uint64_t id)
 {
-	(void)daemon, (void)to;
 	world.disks_token = token;
 	world.disks_id = id;
 }
 
-static int ask_note(struct clusterd *daemon, const struct takeover_action *ask)
+static int ask_note(struct clusterd *, const struct takeover_action *ask)
 {
-	(void)daemon;
 	world.ask = *ask;
 	return 0;
 }
 
-static void news_note(struct clusterd *daemon, const struct dispatch_news *news)
+static void news_note(struct clusterd *, const struct dispatch_news *news)
 {
-	(void)daemon;
 	world.was_rolled_back |= news->kind == DISPATCH_ROLLED_BACK;
 }
 
-static int arbiter_note(struct clusterd *daemon, struct clusterd_arbiter *arbiter,
-			uint64_t identity, const struct paxos_block *block)
+static int arbiter_note(struct clusterd *, struct clusterd_arbiter *, uint64_t,
+			const struct paxos_block *)
 {
-	(void)daemon, (void)arbiter, (void)identity, (void)block;
 	return world.arbiter_is_asked = 1;
 }
 
@@ -405,12 +376,11 @@ const char *apply(const char *text)
 	return world.applied.text;
 }
 
-int world_begin(void **state)
+int world_begin(void **)
 {
 	static uint32_t incarnation;
 	struct err err;
 
-	(void)state;
 	incarnation += 100;
 	now = mono_add_ms(now, 60000);
 	memset(&world, 0, sizeof world);
@@ -443,9 +413,8 @@ int world_begin(void **state)
 	return node_part.begin(&it, &err);
 }
 
-int world_end(void **state)
+int world_end(void **)
 {
-	(void)state;
 	memory.is_halted = 1;
 	lease_core_end(&memory.lease, LEASE_EVICTED);
 	settle();

@@ -18,11 +18,11 @@ int64_t ahead_ms;
 
 /* ---- the rest of packaged ---- */
 
-int rpc_link_ask(struct rpc_link *link, const char *op, json_t *members,
+int rpc_link_ask(struct rpc_link *, const char *op, json_t *members,
 		 void (*answered)(void *context, const json_t *answer, const struct err *err),
 		 void *context, struct err *err)
 {
-	(void)link, (void)err;
+	(void)err;
 	json_decref(members);
 	asked.checks += strcmp(op, "table-check") == 0;
 	if (strncmp(op, "table-", strlen("table-")) == 0) {
@@ -40,9 +40,8 @@ int is_due(mono_t when)
 	return mono_reached(mono_add_ms(clock_now(), ahead_ms), when);
 }
 
-void packaged_tell(enum daemon_weight weight, json_t *fields, const char *fmt, ...)
+void packaged_tell(enum daemon_weight, json_t *fields, const char *, ...)
 {
-	(void)weight, (void)fmt;
 	json_decref(fields);
 }
 
@@ -51,9 +50,8 @@ const char *node_name(unsigned node)
 	return packaged.world.conf->nodes[node].name;
 }
 
-int drop_ins_delay(const struct package *it)
+int drop_ins_delay(const struct package *)
 {
-	(void)it;
 	return 0;
 }
 
@@ -62,9 +60,8 @@ void *allocated(void *memory)
 	return memory;
 }
 
-int mirror_find(const char *name, struct err *err)
+int mirror_find(const char *, struct err *)
 {
-	(void)name, (void)err;
 	return packaged.world.packages[0] ? 0 : RC_CONFIG;
 }
 
@@ -79,16 +76,14 @@ int mirror_has_receipt(enum receipt which, uint64_t number)
 	return which < asked.landed && number == asked.receipt_in_log;
 }
 
-void rpc_call_ok(struct rpc_call *call, json_t *fields)
+void rpc_call_ok(struct rpc_call *, json_t *fields)
 {
-	(void)call;
 	json_decref(fields);
 	asked.rc = 0;
 }
 
-void rpc_call_fail(struct rpc_call *call, const struct err *err)
+void rpc_call_fail(struct rpc_call *, const struct err *err)
 {
-	(void)call;
 	asked.rc = err->rc;
 }
 
@@ -105,9 +100,8 @@ enum copy_state copy_state_of(unsigned p, unsigned n)
 	return packaged.world.states[p].copies[n].state;
 }
 
-int hands_enter(struct plan_world *world)
+int hands_enter(struct plan_world *)
 {
-	(void)world;
 	return 1;
 }
 
@@ -116,15 +110,13 @@ int hands_are_current(void)
 	return !has_new_claim;
 }
 
-int hands_boots_out(struct bytes_out *out, const struct plan_world *world)
+int hands_boots_out(struct bytes_out *, const struct plan_world *)
 {
-	(void)out, (void)world;
 	return 1;
 }
 
-void hands_fact(unsigned p, struct turn_fact *fact)
+void hands_fact(unsigned, struct turn_fact *)
 {
-	(void)p, (void)fact;
 }
 
 const char *hands_wait(void)
@@ -137,34 +129,29 @@ int spares_take_over(void)
 	return take_over_result;
 }
 
-const char *apply_misfit(const struct package *logged)
+const char *apply_misfit(const struct package *)
 {
-	(void)logged;
 	return NULL;
 }
 
 /* It refuses, so that no keeper is started. */
-int alias_start_check(unsigned p, struct err *err)
+int alias_start_check(unsigned, struct err *err)
 {
-	(void)p;
 	starts++;
 	return err_set(err, RC_STATE, NULL, "not in a test");
 }
 
-void look_steps(const struct plan_world *world, size_t from, json_t *answer)
+void look_steps(const struct plan_world *, size_t, json_t *)
 {
-	(void)world, (void)from, (void)answer;
 }
 
-int value_defer(const json_t *request)
+int value_defer(const json_t *)
 {
-	(void)request;
 	return 0;
 }
 
-int value_deferred_out(struct change *of)
+int value_deferred_out(struct change *)
 {
-	(void)of;
 	return 0;
 }
 
@@ -172,19 +159,16 @@ void value_deferred_committed(void)
 {
 }
 
-void removed_forget(struct change *of)
+void removed_forget(struct change *)
 {
-	(void)of;
 }
 
-void values_tidy(struct bytes_out *out)
+void values_tidy(struct bytes_out *)
 {
-	(void)out;
 }
 
-int subnets_are_in_doubt(unsigned p)
+int subnets_are_in_doubt(unsigned)
 {
-	(void)p;
 	return 0;
 }
 
@@ -193,24 +177,20 @@ int subnets_settle(void)
 	return 1;
 }
 
-int value_fact(const struct package *of, struct turn_fact *fact)
+int value_fact(const struct package *, struct turn_fact *)
 {
-	(void)of, (void)fact;
 	return 1;
 }
 
 /* ---- the machine, which no test may reset ---- */
 
-int holdfast_watchdog_open(const char *name, uint32_t deadline_ms,
-			   struct holdfast_watchdog **watchdog,
-			   struct holdfast_watchdog_terms *terms)
+int holdfast_watchdog_open(const char *, uint32_t, struct holdfast_watchdog **,
+			   struct holdfast_watchdog_terms *)
 {
-	(void)name, (void)deadline_ms, (void)watchdog, (void)terms;
 	return 0;
 }
 
-int reboot(int howto)
+int reboot(int)
 {
-	(void)howto;
 	return -1;
 }
