@@ -227,9 +227,6 @@ $(B)/.links: $(B)/.sources
 	@mkdir -p $(B)/bin
 	$(Q)$(foreach l,$(CM_LINKS),ln -sf holdfast $(B)/bin/$l &&) touch $@
 
-# The skeletons that `holdfast agent new` writes are compiled in, by the assembler.
-$(B)/obj/fence-agents/kit/skeleton.o: $(wildcard fence-agents/kit/templates/*)
-
 # These folders also go into the shared libraries.
 $(B)/obj/base/%.o $(B)/obj/host/%.o $(B)/obj/fence-agents/sdk/%.o $(B)/obj/watchdog/client/%.o: \
 	private PIC := -fPIC

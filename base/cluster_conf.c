@@ -535,7 +535,7 @@ static const struct row rows[] = {
 };
 
 enum { ROWS = sizeof rows / sizeof *rows };
-_Static_assert((int)ROWS <= (int)CLUSTER_ROWS_MAX, "a line for each row");
+static_assert((int)ROWS <= (int)CLUSTER_ROWS_MAX, "a line for each row");
 
 /* ---- the text ---- */
 

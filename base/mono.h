@@ -11,6 +11,7 @@
 #ifndef HOLDFAST_MONO_H
 #define HOLDFAST_MONO_H
 
+#include <stdckdint.h>
 #include <stdint.h>
 
 typedef struct {
@@ -48,8 +49,7 @@ static inline mono_t mono_add_ms(mono_t t, int64_t ms)
 {
 	int64_t ns;
 
-	if (mono_is_never(t) || __builtin_mul_overflow(ms, MONO_NS_PER_MS, &ns) ||
-	    __builtin_add_overflow(t.ns, ns, &ns))
+	if (mono_is_never(t) || ckd_mul(&ns, ms, MONO_NS_PER_MS) || ckd_add(&ns, t.ns, ns))
 		return MONO_NEVER;
 	return (mono_t){ ns };
 }

@@ -6,7 +6,7 @@
 
 #include "base/timing_cluster.h"
 
-_Static_assert(VIEW_NODES_MAX + VIEW_ARBITERS_MAX <= PAXOS_DISKS_MAX, "every store is a disk");
+static_assert(VIEW_NODES_MAX + VIEW_ARBITERS_MAX <= PAXOS_DISKS_MAX, "every store is a disk");
 
 static unsigned disk_of(const struct view *view, unsigned replica)
 {

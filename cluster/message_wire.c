@@ -22,9 +22,9 @@ enum {
 	CHUNK_HEAD_BYTES = 32,
 };
 
-_Static_assert(MESSAGE_HEARTBEAT_BYTES + VIEW_BYTES + CHUNK_HEAD_BYTES + LOG_CHUNK_MAX <=
-		       MESSAGE_BYTES_MAX,
-	       "a chunk fits");
+static_assert(MESSAGE_HEARTBEAT_BYTES + VIEW_BYTES + CHUNK_HEAD_BYTES + LOG_CHUNK_MAX <=
+		      MESSAGE_BYTES_MAX,
+	      "a chunk fits");
 
 static int heartbeat_in(struct bytes_in *in, struct message *message)
 {

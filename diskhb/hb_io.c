@@ -15,8 +15,8 @@
 /* Where tokens carry a number of the heartbeat that asked; below is the core's own count. */
 #define GENERATION_ONE (UINT64_C(1) << 44)
 #define GENERATION_MASK (UINT64_C(0x7fff) << 44)
-_Static_assert((GENERATION_MASK & ~HB_IO_TOKEN_MASK) == 0 && !(GENERATION_MASK & HB_IO_TOKEN_BIT),
-	       "the other bits are others'");
+static_assert((GENERATION_MASK & ~HB_IO_TOKEN_MASK) == 0 && !(GENERATION_MASK & HB_IO_TOKEN_BIT),
+	      "the other bits are others'");
 
 struct hb_io {
 	struct boot_timer timer;

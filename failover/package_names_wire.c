@@ -236,4 +236,4 @@ const struct package_row package_rows[] = {
 	{ 0 },
 };
 
-_Static_assert(sizeof package_rows / sizeof *package_rows <= PACKAGE_ROWS_MAX, "too many names");
+static_assert(sizeof package_rows / sizeof *package_rows <= PACKAGE_ROWS_MAX, "too many names");

@@ -617,7 +617,7 @@ enum device_death device_write_off(const char *path)
 
 int device_answers(const char *path, struct err *err)
 {
-	_Alignas(4096) char block[4096];
+	alignas(4096) char block[4096];
 	const int fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
 	int rc = 0;
 

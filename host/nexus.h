@@ -31,11 +31,11 @@ enum {
 	NEXUS_DISK_COUNT = 64,
 };
 
-_Static_assert((int)NEXUS_LUN_AWAIT < (int)NEXUS_LUN_LOOKS &&
-		       (int)NEXUS_LUN_LOOKS + (int)NEXUS_LUN_LOOKS_COUNT <= (int)NEXUS_DOCTOR &&
-		       (int)NEXUS_DOCTOR + (int)NEXUS_DOCTOR_COUNT <= (int)NEXUS_AWAIT &&
-		       (int)NEXUS_AWAIT + (int)NEXUS_AWAIT_COUNT <= (int)NEXUS_DISK &&
-		       (int)NEXUS_DISK + (int)NEXUS_DISK_COUNT <= UINT8_MAX + 1,
-	       "ranges are disjoint, and a byte");
+static_assert((int)NEXUS_LUN_AWAIT < (int)NEXUS_LUN_LOOKS &&
+		      (int)NEXUS_LUN_LOOKS + (int)NEXUS_LUN_LOOKS_COUNT <= (int)NEXUS_DOCTOR &&
+		      (int)NEXUS_DOCTOR + (int)NEXUS_DOCTOR_COUNT <= (int)NEXUS_AWAIT &&
+		      (int)NEXUS_AWAIT + (int)NEXUS_AWAIT_COUNT <= (int)NEXUS_DISK &&
+		      (int)NEXUS_DISK + (int)NEXUS_DISK_COUNT <= UINT8_MAX + 1,
+	      "ranges are disjoint, and a byte");
 
 #endif

@@ -6,7 +6,7 @@
 
 #include "base/rc.h"
 
-_Static_assert((int)VIEW_BYTES <= (int)PAXOS_VALUE_MAX, "a view is one value");
+static_assert((int)VIEW_BYTES <= (int)PAXOS_VALUE_MAX, "a view is one value");
 
 void store_answer_fill(struct store_answer *answer, const struct store_block blocks[VIEW_SLOTS],
 		       unsigned reader)

@@ -6,7 +6,7 @@
 
 #include "base/rc.h"
 
-_Static_assert(VIEW_JUMP_EPOCHS_MAX + VIEW_ERA_EPOCHS < UINT64_C(1) << 40, "it has five bytes");
+static_assert(VIEW_JUMP_EPOCHS_MAX + VIEW_ERA_EPOCHS < UINT64_C(1) << 40, "it has five bytes");
 
 unsigned view_arbiters(const struct view_settings *settings)
 {

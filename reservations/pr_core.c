@@ -282,7 +282,7 @@ static void conflict(struct pr_core *core, struct pr_actions *actions)
 	case PR_FOR_ASKING:
 		if (core->paths[path].registration == PR_PATH_BLOCKED)
 			break;
-		/* fall through */
+		[[fallthrough]];
 	case PR_FOR_LEAVING:
 		path_out(core, path, actions);
 		break;

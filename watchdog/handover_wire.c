@@ -13,9 +13,9 @@ enum { MAGIC = 0x48574648, VERSION = 1, HEAD_BYTES = 18, DEVICE_BYTES = 132, CLI
 	(HEAD_BYTES + (DEVICE_BYTES + 5U) * (devices) + (CLIENT_BYTES + 16U) * (clients) +         \
 	 8U * (connections) + 16U * (steps))
 
-_Static_assert(LENGTH(HANDOVER_DEVICES_MAX, HANDOVER_CLIENTS_MAX, HANDOVER_CONNECTIONS_MAX,
-		      HANDOVER_STEPS_MAX) <= HANDOVER_BYTES_MAX,
-	       "the longest fits");
+static_assert(LENGTH(HANDOVER_DEVICES_MAX, HANDOVER_CLIENTS_MAX, HANDOVER_CONNECTIONS_MAX,
+		     HANDOVER_STEPS_MAX) <= HANDOVER_BYTES_MAX,
+	      "the longest fits");
 
 static void packet_put(struct bytes_out *to, const struct watch_packet *packet)
 {

@@ -43,9 +43,9 @@ enum {
 	ACCEPT_PAUSE_MS = 1000,
 };
 
-_Static_assert(WATCH_DEADLINE_MIN_MS == HOLDFAST_WATCHDOG_DEADLINE_MIN_MS &&
-		       WATCH_DEADLINE_MAX_MS == HOLDFAST_WATCHDOG_DEADLINE_MAX_MS,
-	       "the public header tells the limits of the core");
+static_assert(WATCH_DEADLINE_MIN_MS == HOLDFAST_WATCHDOG_DEADLINE_MIN_MS &&
+		      WATCH_DEADLINE_MAX_MS == HOLDFAST_WATCHDOG_DEADLINE_MAX_MS,
+	      "the public header tells the limits of the core");
 
 struct connection {
 	int fd;	     /* -1: free */

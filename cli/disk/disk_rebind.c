@@ -20,8 +20,8 @@
 #include "diskhb/area.h"
 #include "host/machine.h"
 
-_Static_assert((int)DEVICE_NAMES == (int)DISKS_MAX, "a name for each path that a session can have");
-_Static_assert((int)DEVICE_NAME_BYTES == (int)DISK_ID_BYTES, "one length");
+static_assert((int)DEVICE_NAMES == (int)DISKS_MAX, "a name for each path that a session can have");
+static_assert((int)DEVICE_NAME_BYTES == (int)DISK_ID_BYTES, "one length");
 
 struct rebind {
 	struct cli *cli;

@@ -66,7 +66,7 @@ static void devices_refresh(const struct cli *cli)
 	}
 }
 
-static void __attribute__((noreturn)) child_run(const struct lock_command *command, int gate)
+[[noreturn]] static void child_run(const struct lock_command *command, int gate)
 {
 	struct begin begin;
 	char shown[256];

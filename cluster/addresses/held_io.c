@@ -9,7 +9,7 @@
 #include "cluster/addresses/addresses.h"
 #include "host/clock.h"
 
-_Static_assert(ADDRESS_FOR_EVER == NETLINK_FOR_EVER, "one number");
+static_assert(ADDRESS_FOR_EVER == NETLINK_FOR_EVER, "one number");
 
 static void held_remove(struct held *it)
 {

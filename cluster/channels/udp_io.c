@@ -121,7 +121,7 @@ static void readable(uv_poll_t *poll, int status, int)
 	if (status < 0) /* libuv has stopped; the read takes the error away */
 		uv_poll_start(poll, UV_READABLE, readable);
 	for (int i = 0; i < READS_IN_A_TURN; i++) {
-		_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+		alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))];
 		uint8_t data[PACKET_BYTES_MAX + 1];
 		union ip_address source = { 0 };
 		struct msghdr message = { .msg_name = &source,

@@ -24,7 +24,7 @@
 
 enum { BANK_ENTRIES = 32, HEAD_BYTES = 1 + 4 + 8, AGAIN_MS = 5000 };
 
-_Static_assert(CLUSTER_CONF_BYTES_MAX <= BANK_ENTRIES * LOG_VALUE_MAX, "a bank holds a file");
+static_assert(CLUSTER_CONF_BYTES_MAX <= BANK_ENTRIES * LOG_VALUE_MAX, "a bank holds a file");
 
 struct head {
 	unsigned bank;

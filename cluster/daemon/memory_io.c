@@ -19,12 +19,12 @@
 
 enum { PATIENCE_MS = 2000, AGAIN_MS = 5 };
 
-_Static_assert(offsetof(struct memory, lease.until) == CLUSTERD_LEASE_AT &&
-		       offsetof(struct memory, lease.stop_by) == CLUSTERD_LEASE_AT + sizeof(mono_t),
-	       "clusterd_lease_read() reads them");
-_Static_assert(offsetof(struct memory, text_bytes) == CLUSTERD_FILE_AT &&
-		       offsetof(struct memory, text) == CLUSTERD_FILE_AT + sizeof(uint32_t),
-	       "clusterd_file_load() reads them");
+static_assert(offsetof(struct memory, lease.until) == CLUSTERD_LEASE_AT &&
+		      offsetof(struct memory, lease.stop_by) == CLUSTERD_LEASE_AT + sizeof(mono_t),
+	      "clusterd_lease_read() reads them");
+static_assert(offsetof(struct memory, text_bytes) == CLUSTERD_FILE_AT &&
+		      offsetof(struct memory, text) == CLUSTERD_FILE_AT + sizeof(uint32_t),
+	      "clusterd_file_load() reads them");
 
 /* Returns a descriptor, or an rc. */
 static int file_open(const char *path, int access, struct err *err)

@@ -19,8 +19,8 @@
 #include "host/file.h"
 #include "host/trust.h"
 
-_Static_assert((int)CLUSTER_FREEZE == VIEW_FREEZE && (int)CLUSTER_SUICIDE == VIEW_SUICIDE,
-	       "one order");
+static_assert((int)CLUSTER_FREEZE == VIEW_FREEZE && (int)CLUSTER_SUICIDE == VIEW_SUICIDE,
+	      "one order");
 
 static struct {
 	struct boot_timer timer;

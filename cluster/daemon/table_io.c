@@ -14,8 +14,8 @@
 
 enum { ABSENT_MS = 5000 }; /* without a reader; then the others plan without this node */
 
-_Static_assert((int)TABLE_VALUE_MAX == (int)LOG_VALUE_MAX,
-	       "an entry of the table is one of the log");
+static_assert((int)TABLE_VALUE_MAX == (int)LOG_VALUE_MAX,
+	      "an entry of the table is one of the log");
 
 static struct {
 	struct rpc_call *call;

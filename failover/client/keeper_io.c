@@ -488,7 +488,7 @@ static void event_take(const struct inotify_event *event, json_t *changed)
 
 static void events_read(uv_poll_t *, int, int)
 {
-	_Alignas(struct inotify_event) char bytes[32768];
+	alignas(struct inotify_event) char bytes[32768];
 	const ssize_t got = read(watch.fd, bytes, sizeof bytes);
 	json_t *changed = json_object();
 

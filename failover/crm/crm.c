@@ -25,13 +25,13 @@ static struct {
 	int deletes, is_quiet, is_promotion, is_for_all, is_utilization;
 } given;
 
-_Noreturn static void fail(int status, const char *why)
+[[noreturn]] static void fail(int status, const char *why)
 {
 	fprintf(stderr, "%s of Holdfast: %s\n", tool, why);
 	exit(status);
 }
 
-_Noreturn static void refuse(void)
+[[noreturn]] static void refuse(void)
 {
 	fail(EXIT_USAGE, "it serves only what agents commonly ask; see docs/keeper.md");
 }

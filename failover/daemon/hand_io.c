@@ -520,7 +520,7 @@ static int unseen_enter(struct plan_world *world, unsigned n)
 /* A member that has yet to tell holds up starts, and then stops such a copy itself. */
 static void detached_enter(struct plan_world *world, unsigned n)
 {
-	_Static_assert((int)KEEPERS_DETACHED == COPY_DETACHED, "clusterd reads the reports");
+	static_assert((int)KEEPERS_DETACHED == COPY_DETACHED, "clusterd reads the reports");
 
 	FOR_EACH_PACKAGE (p, world) {
 		const char *name = world->packages[p]->name;

@@ -22,7 +22,7 @@ enum {
 	HEAD_BYTES = 3,
 };
 
-_Static_assert(KEY_DETACHERS + CLUSTER_NODES_MAX <= TABLE_KEYS, "all keys fit");
+static_assert(KEY_DETACHERS + CLUSTER_NODES_MAX <= TABLE_KEYS, "all keys fit");
 
 static struct stored {
 	uint8_t *value;

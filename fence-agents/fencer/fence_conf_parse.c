@@ -603,8 +603,8 @@ int fence_conf_parse(const char *path, const char *data, size_t size, struct fen
 	struct fence_parse *p = calloc(1, sizeof *p);
 	int rc;
 
-	_Static_assert(FENCE_SETTINGS <= sizeof p->seen_line / sizeof p->seen_line[0],
-		       "seen_line has a place for every setting");
+	static_assert(FENCE_SETTINGS <= sizeof p->seen_line / sizeof p->seen_line[0],
+		      "seen_line has a place for every setting");
 	memset(secret, 0, sizeof *secret);
 	*conf = p ? fence_conf_new(path) : NULL;
 	if (!*conf) {

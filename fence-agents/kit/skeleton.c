@@ -12,28 +12,34 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The assembler takes the bytes of a file as they are; make knows that this object hangs on them. */
-#define TEMPLATE(symbol, file)                                                                     \
-	__asm__(".section .rodata\n"                                                               \
-		".global " #symbol "\n" #symbol ":\n"                                              \
-		".incbin \"fence-agents/kit/templates/" file "\"\n"                                \
-		".global " #symbol "_end\n" #symbol "_end:\n"                                      \
-		".byte 0\n"                                                                        \
-		".previous\n");                                                                    \
-	extern const char symbol[], symbol##_end[]
-
-TEMPLATE(skeleton_agent_c, "agent.c.in");
-TEMPLATE(skeleton_agent_sh, "agent.sh.in");
-TEMPLATE(skeleton_agent_py, "agent.py.in");
-TEMPLATE(skeleton_make_c, "Makefile.c.in");
-TEMPLATE(skeleton_make_script, "Makefile.script.in");
-TEMPLATE(skeleton_readme_c, "README.c.in");
-TEMPLATE(skeleton_readme_script, "README.script.in");
-TEMPLATE(skeleton_device, "device.in");
+static const char agent_c[] = {
+#embed "templates/agent.c.in" suffix(, 0)
+};
+static const char agent_sh[] = {
+#embed "templates/agent.sh.in" suffix(, 0)
+};
+static const char agent_py[] = {
+#embed "templates/agent.py.in" suffix(, 0)
+};
+static const char make_c[] = {
+#embed "templates/Makefile.c.in" suffix(, 0)
+};
+static const char make_script[] = {
+#embed "templates/Makefile.script.in" suffix(, 0)
+};
+static const char readme_c[] = {
+#embed "templates/README.c.in" suffix(, 0)
+};
+static const char readme_script[] = {
+#embed "templates/README.script.in" suffix(, 0)
+};
+static const char device[] = {
+#embed "templates/device.in" suffix(, 0)
+};
 
 struct part {
 	const char *file; /* %s is the agent's name */
-	const char *text, *end;
+	const char *text;
 	int is_program;
 };
 
@@ -42,20 +48,20 @@ static const struct language {
 	struct part parts[SKELETON_FILES_MAX];
 } languages[] = {
 	{ "c",
-	  { { "%s.c", skeleton_agent_c, skeleton_agent_c_end, 0 },
-	    { "Makefile", skeleton_make_c, skeleton_make_c_end, 0 },
-	    { "device", skeleton_device, skeleton_device_end, 0 },
-	    { "README", skeleton_readme_c, skeleton_readme_c_end, 0 } } },
+	  { { "%s.c", agent_c, 0 },
+	    { "Makefile", make_c, 0 },
+	    { "device", device, 0 },
+	    { "README", readme_c, 0 } } },
 	{ "sh",
-	  { { "%s", skeleton_agent_sh, skeleton_agent_sh_end, 1 },
-	    { "Makefile", skeleton_make_script, skeleton_make_script_end, 0 },
-	    { "device", skeleton_device, skeleton_device_end, 0 },
-	    { "README", skeleton_readme_script, skeleton_readme_script_end, 0 } } },
+	  { { "%s", agent_sh, 1 },
+	    { "Makefile", make_script, 0 },
+	    { "device", device, 0 },
+	    { "README", readme_script, 0 } } },
 	{ "python",
-	  { { "%s", skeleton_agent_py, skeleton_agent_py_end, 1 },
-	    { "Makefile", skeleton_make_script, skeleton_make_script_end, 0 },
-	    { "device", skeleton_device, skeleton_device_end, 0 },
-	    { "README", skeleton_readme_script, skeleton_readme_script_end, 0 } } },
+	  { { "%s", agent_py, 1 },
+	    { "Makefile", make_script, 0 },
+	    { "device", device, 0 },
+	    { "README", readme_script, 0 } } },
 };
 
 static int name_take(const char *given, struct skeleton_made *made, struct err *err)
@@ -79,7 +85,7 @@ static void part_write(FILE *file, const struct part *part, const char *name)
 {
 	static const char full[] = "@NAME@", rest[] = "@SHORT@";
 
-	for (const char *at = part->text; at < part->end;) {
+	for (const char *at = part->text; *at;) {
 		if (strncmp(at, full, sizeof full - 1) == 0) {
 			fputs(name, file);
 			at += sizeof full - 1;

@@ -70,7 +70,7 @@ static int record_read(struct lun_state *state, const char *line)
 	struct err ignored;
 	int used = 0;
 
-	_Static_assert(DISK_ID_BYTES == 64 && PR_KEY_TEXT_BYTES == 19, "the widths below");
+	static_assert(DISK_ID_BYTES == 64 && PR_KEY_TEXT_BYTES == 19, "the widths below");
 	if (sscanf(line, "%4s %63s %18s %10s%n", what, id, text, how, &used) != 4 ||
 	    line[used] != '\0' || pr_key_parse(text, &key, &ignored) != 0)
 		return -1;

@@ -6,6 +6,7 @@
  * for open, shell_timeout for the others, never more than what is left. What one step does not
  * use is there for the next.
  */
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -44,7 +45,7 @@ static int64_t add_ms(int64_t a, int64_t b)
 {
 	int64_t sum;
 
-	return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
+	return ckd_add(&sum, a, b) ? INT64_MAX : sum;
 }
 
 /* How many plugs the action will have to do with: as listed, or as many as plug= may name. */

@@ -48,7 +48,7 @@ static void request_begin(union request *request, uint16_t type, uint16_t flags,
 /* A socket for each request: so no answer is ever left over, and a fork shares nothing. */
 static int talk(int bus, const union request *request, mnl_cb_t take, void *context)
 {
-	_Alignas(struct nlmsghdr) char answer[32768];
+	alignas(struct nlmsghdr) char answer[32768];
 	struct mnl_socket *link = mnl_socket_open2(bus, SOCK_CLOEXEC);
 	ssize_t rc;
 

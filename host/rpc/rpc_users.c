@@ -133,7 +133,7 @@ static void polled(uv_poll_t *poll, int, int)
 
 int rpc_users_take(struct rpc_users *users, struct ucred *who)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 	struct iovec part = { who, sizeof *who };
 	struct msghdr message = { .msg_iov = &part,
 				  .msg_iovlen = 1,

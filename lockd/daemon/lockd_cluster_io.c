@@ -27,9 +27,9 @@
 #include "lockd/locks/lock_io.h"
 #include "watchdog/client/notify_io.h"
 
-_Static_assert((int)CLUSTER_GUARDS_MAX <= (int)LOCKD_GUARDS_MAX &&
-		       (int)CLUSTER_ARBITERS_MAX <= (int)DISKS_MAX,
-	       "the options have room for what the file says");
+static_assert((int)CLUSTER_GUARDS_MAX <= (int)LOCKD_GUARDS_MAX &&
+		      (int)CLUSTER_ARBITERS_MAX <= (int)DISKS_MAX,
+	      "the options have room for what the file says");
 
 static struct cluster_file *applied; /* NULL without --cluster */
 static struct cluster_file *wanted;  /* a later one that awaits the restart; or NULL */

@@ -19,8 +19,8 @@
 /* The superblock of a disk that is being opened. */
 #define TOKEN_OPEN (UINT64_C(1) << 59)
 #define TOKEN_PARTS (LOCKD_TOKEN_ARBITER | LOCKD_TOKEN_LOCKS | LOCKD_TOKEN_STORE)
-_Static_assert((HB_IO_TOKEN_MASK & (TOKEN_OPEN | TOKEN_PARTS)) == 0 && !(TOKEN_OPEN & TOKEN_PARTS),
-	       "whose answer it is, is told by these bits");
+static_assert((HB_IO_TOKEN_MASK & (TOKEN_OPEN | TOKEN_PARTS)) == 0 && !(TOKEN_OPEN & TOKEN_PARTS),
+	      "whose answer it is, is told by these bits");
 
 enum {
 	OPEN_TIMEOUT_MS = 5000,
@@ -36,7 +36,7 @@ enum {
 	LOCKS_AT_ONCE = 8,
 	PARTS_AT_ONCE = 12,
 };
-_Static_assert((int)PARTS_AT_ONCE < (int)DISK_QUEUE_MAX, "room for the heartbeat");
+static_assert((int)PARTS_AT_ONCE < (int)DISK_QUEUE_MAX, "room for the heartbeat");
 
 enum path_state { PATH_SHUT, PATH_OPENING, PATH_READING, PATH_OPEN };
 

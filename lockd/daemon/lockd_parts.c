@@ -11,8 +11,8 @@ const struct lockd_part *const lockd_parts[] = {
 	&lockd_lock_part, &lockd_store_part, &lockd_cluster_part, NULL,
 };
 
-_Static_assert(sizeof lockd_parts / sizeof lockd_parts[0] <= LOCKD_PARTS_MAX,
-	       "struct lockd has too little room for the parts' data");
+static_assert(sizeof lockd_parts / sizeof lockd_parts[0] <= LOCKD_PARTS_MAX,
+	      "struct lockd has too little room for the parts' data");
 
 void **lockd_data(struct lockd *lockd, const struct lockd_part *part)
 {

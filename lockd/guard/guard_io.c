@@ -13,7 +13,7 @@
 #include "host/nexus.h"
 #include "reservations/pr_flaws_io.h"
 
-_Static_assert((int)LOCKD_GUARDS_MAX <= (int)GUARD_DISKS_MAX, "one lock may have all disks");
+static_assert((int)LOCKD_GUARDS_MAX <= (int)GUARD_DISKS_MAX, "one lock may have all disks");
 
 /* In I/O timeouts. A job outlasts a path that hangs; a take or a release outlasts that job. */
 enum { JOB_TIMEOUTS = 2, PATIENCE_TIMEOUTS = 4, PATIENCE_LEAST_MS = 3000 };

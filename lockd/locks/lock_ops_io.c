@@ -15,7 +15,7 @@
 #include "lockd/locks/lock_device_io.h"
 #include "lockd/locks/lock_io.h"
 
-_Static_assert((int)CLUSTER_HOLDERS_MAX + LOCKD_GUARDS_MAX < (int)LOCK_JOBS_MAX, "room to eject");
+static_assert((int)CLUSTER_HOLDERS_MAX + LOCKD_GUARDS_MAX < (int)LOCK_JOBS_MAX, "room to eject");
 
 static void call_gone(struct rpc_call *call)
 {

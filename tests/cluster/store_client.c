@@ -79,7 +79,7 @@ static int ms_compare(const void *a, const void *b)
 	       (*(const double *)a < *(const double *)b);
 }
 
-static _Noreturn void finish(int status)
+[[noreturn]] static void finish(int status)
 {
 	qsort(rounds_ms, rounds, sizeof *rounds_ms, ms_compare);
 	if (summary && rounds && !status)

@@ -40,8 +40,8 @@ static void every_flag_of_an_item_is_handed_on(void **)
 	assert_int_equal(group_name_new(former.group, &err), 0);
 	memset((char *)former.core.items + from, 1, bytes);
 	/* All of it, but for any padding at its end. */
-	_Static_assert(sizeof former.core.run - offsetof(struct keep_run, is_halt_spared) <= 8,
-		       "its last member");
+	static_assert(sizeof former.core.run - offsetof(struct keep_run, is_halt_spared) <= 8,
+		      "its last member");
 	memset(&former.core.run, 'x', offsetof(struct keep_run, is_halt_spared) + sizeof(int));
 	former.core.run.why[KEEP_TEXT_BYTES - 1] = former.core.run.halt_why[KEEP_TEXT_BYTES - 1] =
 		'\0';

@@ -69,9 +69,7 @@ static int action_is(const char *name)
 static const char *state_word = "unknown";
 static int off_proven;
 
-static void end(int status) __attribute__((noreturn));
-
-static void end(int status)
+[[noreturn]] static void end(int status)
 {
 	int ok = status == 0 || (status == 2 && action_is("status"));
 
@@ -90,9 +88,7 @@ static void end(int status)
 	exit(status);
 }
 
-static void fail(const char *text) __attribute__((noreturn));
-
-static void fail(const char *text)
+[[noreturn]] static void fail(const char *text)
 {
 	if (!is("failure-stderr") || !action_is("status") || strcmp(text, "no such plug") != 0)
 		fprintf(stderr, "%s: %s\n", program, text);
@@ -114,9 +110,7 @@ static void parameter(const char *name, const char *type, int required, const ch
 	       name, is("metadata-schema") ? "" : "unique=\"0\" ", required, name, type, extra);
 }
 
-static void metadata(void) __attribute__((noreturn));
-
-static void metadata(void)
+[[noreturn]] static void metadata(void)
 {
 	static const char *const actions[] = { "on",	       "off",	      "reboot",	 "status",
 					       "list",	       "list-status", "monitor", "metadata",
@@ -342,9 +336,7 @@ static int device_ask(int fd, const char *question)
 	return strcmp(answer, "outlet 1 is ON\n") == 0;
 }
 
-static void device_act(int fd) __attribute__((noreturn));
-
-static void device_act(int fd)
+[[noreturn]] static void device_act(int fd)
 {
 	int on = device_ask(fd, "status\n");
 

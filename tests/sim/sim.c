@@ -207,7 +207,7 @@ unsigned sim_runs(unsigned runs)
 	return *unit == '%' ? (runs * count + 99) / 100 : count;
 }
 
-static _Noreturn void give_up(const struct sim *sim)
+[[noreturn]] static void give_up(const struct sim *sim)
 {
 	size_t from = 0;
 

@@ -73,9 +73,7 @@ static struct {
 	int64_t reset_ms; /* watchdogd's own, believed to work */
 } sim;
 
-static void broken_rule(const char *rule) __attribute__((noreturn));
-
-static void broken_rule(const char *rule)
+[[noreturn]] static void broken_rule(const char *rule)
 {
 	sim_go(&kit, sim.true_ms * MONO_NS_PER_MS);
 	sim_fail(&kit, "%s", rule);

@@ -34,7 +34,7 @@ static struct end {
 
 static int daemon_tell(struct ucred *who, int fd)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof fd)] = { 0 };
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof fd)] = { 0 };
 	struct iovec part = { who, sizeof *who };
 	const struct msghdr message = { .msg_iov = &part,
 					.msg_iovlen = 1,

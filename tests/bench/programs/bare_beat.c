@@ -13,7 +13,7 @@ enum { FILES_MAX = 3, SLOT_BYTES = 4096, READ_BYTES = 17 * SLOT_BYTES };
 
 int main(int argc, char **argv)
 {
-	static _Alignas(SLOT_BYTES) char data[READ_BYTES];
+	alignas(SLOT_BYTES) static char data[READ_BYTES];
 	const int count = argc - 2;
 	int fds[FILES_MAX];
 
