@@ -275,11 +275,12 @@ struct pipes {
 
 static void pipes_close(struct pipes *pipes)
 {
-	int *fds = &pipes->in[0];
+	const int *const pairs[] = { pipes->in, pipes->out, pipes->err, pipes->tie };
 
-	for (size_t i = 0; i < sizeof *pipes / sizeof *fds; i++)
-		if (fds[i] >= 0)
-			close(fds[i]);
+	for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
+		for (size_t end = 0; end < 2; end++)
+			if (pairs[i][end] >= 0)
+				close(pairs[i][end]);
 }
 
 /* The child inherits its end under the same number. A fixed one could be that of libuv's pipe for errors. */

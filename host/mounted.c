@@ -213,7 +213,7 @@ int mounted_has_namesake(const char *point)
 	for (const char *at; (at = mounted_row_next(file, &row));)
 		if (strcmp(at, point) == 0 && sscanf(row.rest, " - %*s %1023s", own) != 1)
 			own[0] = '\0';
-	rewind(file);
+	rewind(file); /* NOLINT(bugprone-unsafe-functions): a file of /proc can always be read anew */
 	while (own[0] == '/' && !is_found && mounted_row_next(file, &row))
 		is_found = sscanf(row.rest, " - %*s %1023s", other) == 1 && strstr(other, own) &&
 			   strcmp(other, own) != 0;

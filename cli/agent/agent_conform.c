@@ -122,18 +122,18 @@ static int device_options_read(struct cli *cli, struct device_options *options)
 	const int fd = is_stdin ? STDIN_FILENO : trust_open(path, TRUST_FILE, &err);
 	FILE *file = is_stdin ? stdin : fdopen(fd, "r");
 	char text[FILE_BYTES_MAX];
-	struct stat st;
+	struct stat st = {};
 	size_t bytes;
 
 	if (fd < 0)
 		return cli_usage(cli, "%s; %s", err.text,
 				 err.next[0] ? err.next : "check --options-file");
-	if (!file || fstat(fileno(file), &st) != 0)
+	if (!file)
 		return cli_usage(cli, "%s: cannot be read: %s", path, strerror(errno));
 	bytes = fread(text, 1, sizeof text - 1, file);
 	text[bytes] = '\0';
 	status = 0;
-	if (ferror(file) || !feof(file))
+	if (ferror(file) || !feof(file) || fstat(fileno(file), &st) != 0)
 		status = cli_usage(cli, "%s: cannot be read, or is too long", path);
 	if (!is_stdin)
 		fclose(file);

@@ -50,7 +50,7 @@ static int routes_read(const struct resource *resource, struct floating *it, str
 	if (resource->settings_count > FLOATING_ROUTES_MAX)
 		return err_set(err, RC_CONFIG, "join some", "address %s: has more than %d routes",
 			       resource->name, FLOATING_ROUTES_MAX);
-	for (; it->routes_count < resource->settings_count; it->routes_count++) {
+	for (; it->routes_count < (uint8_t)resource->settings_count; it->routes_count++) {
 		const struct package_setting *line = &resource->settings[it->routes_count];
 		struct netlink_route *route = &it->routes[it->routes_count];
 

@@ -622,7 +622,7 @@ static int document_read(void **)
 		memcpy(row->heading, heading, sizeof heading);
 		rows_count++;
 	}
-	rewind(file);
+	assert_int_equal(fseek(file, 0, SEEK_SET), 0);
 	assert_true(getdelim(&document, &size, '\0', file) > 0);
 	fclose(file);
 	return 0;

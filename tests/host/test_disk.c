@@ -121,7 +121,8 @@ static void fake_exec(void *, const struct disk_job *job, struct disk_result *re
 
 	pthread_mutex_lock(&fake.lock);
 	assert(fake.count < LOG_MAX);
-	assert(fake.inside++ == 0);
+	assert(fake.inside == 0);
+	fake.inside++;
 	result->submitted_at = clock_now();
 	fake.log[fake.count++] = (struct logged){ job->op, job->sector, result->submitted_at };
 	delay_us = fake.random_us ? dice(fake.random_us) : 0;

@@ -243,7 +243,7 @@ void walk_put(struct walk *walk, const char *line, enum put_mode mode, const cha
 	row.ids = malloc(name.count * sizeof(oid));
 	if (walk->count == walk->room) {
 		walk->room = walk->room ? 2 * walk->room : 256;
-		walk->rows = realloc(walk->rows, walk->room * sizeof(walk->rows[0]));
+		walk->rows = reallocarray(walk->rows, walk->room, sizeof walk->rows[0]);
 	}
 	if (!row.ids || !walk->rows)
 		die("out of memory");
