@@ -617,7 +617,7 @@ run-deb: run-all
 	@rm -rf $(DEB) && mkdir -p $(DEB)/source && cp -r debian $(DEB)/source
 	+@$(MAKE) -s -f debian/rules files TO=$(DEB)/files
 	@cd $(DEB)/source && MAKEFLAGS= HOLDFAST_FILES=$(DEB)/files DEB_BUILD_OPTIONS=$${DEB_BUILD_OPTIONS-noautodbgsym} \
-		dpkg-buildpackage --build=binary --no-sign >../log 2>&1 || { cat ../log; false; }
+		dpkg-buildpackage --build=binary --no-sign --no-check-builddeps >../log 2>&1 || { cat ../log; false; }
 	@rm -rf $(DEB)/source && ls $(B)/deb/*.deb
 
 run-deb-check: run-deb
