@@ -245,8 +245,10 @@ static int becomes_readable(int fd, int ms)
 	return poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, ms) == 1;
 }
 
-/* The path is walked by hand, because RestrictSUIDSGID= of lockd's unit forbids openat2(). */
-int mounts_open(const struct mount *mount, int self)
+/* Open a mount, and change to the folder that has its mount point. Returns -1 if the path leads
+ * elsewhere: a user may own a folder on it. `self` is /proc/self. The path is walked by hand, because
+ * RestrictSUIDSGID= of lockd's unit forbids openat2(). */
+static int mount_open(const struct mount *mount, int self)
 {
 	char name[NAME_MAX + 1];
 	int fd = open("/", O_PATH | O_CLOEXEC);
@@ -336,7 +338,7 @@ static int propagation_stop(const struct mount *from, int self)
 	int fd = -1, rc;
 
 	for (; from && fd < 0; from = from->parent)
-		fd = mounts_open(from, self);
+		fd = mount_open(from, self);
 	if (fd < 0)
 		return -1;
 	snprintf(path, sizeof path, "fd/%d", fd);
@@ -353,7 +355,7 @@ static int unmount_here(const struct mounts *mounts, const struct mount *mount, 
 
 	if (parent && has_foreign_peers(mounts, parent) && propagation_stop(parent, self))
 		return ESTALE;
-	fd = mounts_open(mount, self);
+	fd = mount_open(mount, self);
 	if (fd < 0)
 		return ESTALE;
 	/* Unmounted while frozen it would keep its device, and nobody would have a path to thaw it by. */
@@ -408,7 +410,7 @@ static int barrier_hold(const struct mounts *mounts, const struct mount *mount, 
 	if (has_foreign_peers(mounts, mount) && propagation_stop(mount, self))
 		return EBUSY;
 	/* By descriptors alone: a user may own a folder on the path. */
-	fd = mounts_open(mount, self);
+	fd = mount_open(mount, self);
 	if (fd < 0)
 		return EBUSY;
 	barrier = fuse_silent_make(connection, fchdir(fd) == 0 || errno != ENOTDIR);

@@ -54,6 +54,10 @@ int mounts_need_isolation(const char *number, const struct mounts_only *only);
  * this of one of them, and leaves them alone if it says so. NULL: it asks nobody. */
 void mounts_spare(int (*is_spared)(pid_t pid));
 
+/* This mount point takes no writes once it is bare. So from now on a container just loses its copy there, and goes on.
+ * The text must last. NULL: there is none. */
+void mounts_bare_set(const char *point);
+
 /* For a busy block device that is in no mount table, as after "umount -l": signal who uses a file on it. That proves nothing.
  * Files of btrfs are not found, for they show other numbers. `point` is for messages. */
 void mounts_detached_end(const char *number, const char *point, int signal,

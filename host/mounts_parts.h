@@ -70,10 +70,6 @@ FILE *mounts_table_open(pid_t pid);
 /* NULL: it is not among them. */
 const struct mount *mounts_get(const struct mounts *mounts, long id);
 
-/* Open a mount, and change to the folder that has its mount point. Returns -1 if the path leads elsewhere: a user may own
- * a folder on it. `self` is /proc/self. */
-int mounts_open(const struct mount *mount, int self);
-
 /* Add a copy of it and of its point, unless it is known or there is no room. */
 void mounts_append(struct mounts *mounts, const struct mount *mount);
 
@@ -90,6 +86,19 @@ void mounts_tied_add(struct mounts *mounts);
 
 /* Does the mount `id`, as that process sees it, stand on the same folder of a peer of this one's parent? */
 int mounts_are_tied(const struct mount *mount, pid_t pid, long id);
+
+/* What a mount stands on; all 0: not known, as when it has gone meanwhile. */
+struct footing {
+	long parent;	    /* the id of that mount */
+	uint32_t folder;    /* a checksum of the file system, and of the path in it */
+	int is_reached;	    /* by propagation: that mount is a peer or a slave */
+	int is_bare;	    /* that folder is the one of mounts_bare_set() */
+	int has_other_root; /* its namespace has, than the caller */
+	int is_on_own; /* it stands on that root, or on a file system that the caller does not see */
+};
+
+void mounts_footings_find(const struct mounts *mounts, const char *bare,
+			  struct footing footings[MOUNTS_MAX]);
 
 /* Does this process still see that one? */
 int mounts_tied_is_there(const struct mount *mount, pid_t pid);

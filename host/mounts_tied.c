@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * mounts_tied.c - finds the mounts that keep another one busy by propagation. Caller: mounts.c.
+ * mounts_tied.c - finds the mounts that keep another one busy by propagation. Callers: mounts.c, mounts_volumes.c.
  *
  * An unmount propagates to the peers and slaves of the parent: mount_namespaces(7). Below each it takes the mount on the same folder,
  * whatever that is, unless it has mounts inside. So that one is tied to ours: while it is in use, the unmount fails.
@@ -9,7 +9,9 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/crc32c.h"
 #include "host/clock.h"
 #include "host/mounted.h"
 #include "host/mounts_parts.h"
@@ -19,6 +21,7 @@ enum { SEARCH_MS = 1000 }; /* a user can make very many mounts */
 struct entry {
 	long id, parent;
 	long group, master; /* peer groups; 0: none */
+	uint32_t device;    /* a checksum of its number */
 	char *root, *point;
 	const struct space *space;
 	struct entry *next; /* in the queue of those that the unmount reaches */
@@ -52,6 +55,7 @@ static void table_add(struct tables *tables, const struct space *space)
 			.parent = strtol(row.words[1], NULL, 10),
 			.group = mounted_row_field(&row, " shared:"),
 			.master = mounted_row_field(&row, " master:"),
+			.device = crc32c(row.words[2], strlen(row.words[2])),
 			.root = root,
 			.point = point,
 			.space = space,
@@ -187,6 +191,84 @@ int mounts_are_tied(const struct mount *mount, pid_t pid, long id)
 	const long group = parent_group_find(mount->space.pid, mount->id, folder);
 
 	return group && parent_group_find(pid, id, other) == group && strcmp(folder, other) == 0;
+}
+
+static uint32_t folder_sum(const struct entry *on, const char *folder)
+{
+	return (on->device ^ crc32c(folder, strlen(folder))) ?: 1;
+}
+
+/* 0: not known. */
+static uint32_t root_sum(const struct tables *tables)
+{
+	for (const struct entry *it = tables->all; it < tables->all + tables->count; it++)
+		if (strcmp(it->point, "/") == 0)
+			return folder_sum(it, it->root);
+	return 0;
+}
+
+static int has_device(const struct tables *tables, uint32_t device)
+{
+	for (size_t i = 0; i < tables->count; i++)
+		if (tables->all[i].device == device)
+			return 1;
+	return 0;
+}
+
+/* Does that path of the machine name this folder, in the file system of `on`? */
+static int leads_to(const struct tables *machine, const char *path, const struct entry *on,
+		    const char *folder)
+{
+	char found[2 * PATH_MAX];
+
+	for (const struct entry *it = machine->all; it < machine->all + machine->count; it++)
+		if (it->device == on->device &&
+		    folder_find(it, &(struct entry){ .point = (char *)path }, found) &&
+		    strcmp(found, folder) == 0)
+			return 1;
+	return 0;
+}
+
+static struct footing footing_find(const struct tables *tables, const struct tables *machine,
+				   long id, const char *bare)
+{
+	const struct entry *it = entry_find(tables, id);
+	const struct entry *parent = it ? entry_find(tables, it->parent) : NULL;
+	const uint32_t root = root_sum(tables), machines_root = root_sum(machine);
+	char folder[2 * PATH_MAX];
+
+	if (!root || !machines_root || !parent || parent == it || !folder_find(parent, it, folder))
+		return (struct footing){};
+	return (struct footing){
+		.parent = parent->id,
+		.folder = folder_sum(parent, folder),
+		.is_reached = parent->group || parent->master,
+		.is_bare = bare && leads_to(machine, bare, parent, folder),
+		.has_other_root = root != machines_root,
+		.is_on_own = !has_device(machine, parent->device) ||
+			     (root != machines_root && strcmp(parent->point, "/") == 0),
+	};
+}
+
+void mounts_footings_find(const struct mounts *mounts, const char *bare,
+			  struct footing footings[MOUNTS_MAX])
+{
+	struct tables machine = { .until = MONO_NEVER }, tables = {};
+
+	table_add(&machine, &(struct space){ .pid = getpid() });
+	for (size_t i = 0; i < mounts->count; i++) {
+		const struct mount *mount = &mounts->all[i];
+
+		/* Those of one namespace stand together. */
+		if (i == 0 || mount->space.pid != mount[-1].space.pid) {
+			tables_free(&tables);
+			tables = (struct tables){ .until = MONO_NEVER };
+			table_add(&tables, &mount->space);
+		}
+		footings[i] = footing_find(&tables, &machine, mount->id, bare);
+	}
+	tables_free(&tables);
+	tables_free(&machine);
 }
 
 int mounts_tied_is_there(const struct mount *mount, pid_t pid)

@@ -3,138 +3,101 @@
  * mounts_volumes.c - ends the containers that have one of the mounts as a volume. Caller: mounts.c.
  *
  * S11: without its volume a container would write into its own layer, and believe that it has stored that. So all its processes
- * count as users, and it loses no mount before they have been killed.
+ * count as users, and it loses no mount before they have been killed. Only mount tables are read, for a path may hang, or be
+ * closed to root. A mount in another namespace is a volume
  *
- * A container is a mount namespace with another root than the machine. A volume stands on that root, or on a folder that takes
- * writes. The copy of a mount of the machine, on the same folder, is none: "-v /:/host" shows that.
+ * - if it stands on a file system of that namespace's own;
+ * - or if that has another root than the machine, unless the mount follows one of the machine by propagation,
+ *   or stands on the bare mount point.
  */
-#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/mount.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "host/clock.h"
 #include "host/mounts_parts.h"
 #include "host/process.h"
 
-enum { JUDGE_MS = 2000 }; /* for all; a user can make many mounts that hang */
+enum { YOUNG_MS = 5000 };
 
-/* The exit status of the child that judges. Any other says that it is no volume. */
-enum { IS_VOLUME = 100 };
-
-static int inode_find(const char *path, struct statx *found)
-{
-	return statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_INO | STATX_MNT_ID, found) == 0 &&
-	       found->stx_mask & STATX_MNT_ID;
-}
-
-static int inodes_equal(const struct statx *a, const struct statx *b)
-{
-	return a->stx_ino == b->stx_ino && a->stx_dev_major == b->stx_dev_major &&
-	       a->stx_dev_minor == b->stx_dev_minor;
-}
-
-static const char *name_of(const struct mount *mount)
-{
-	return strrchr(mount->point, '/') + 1;
-}
-
-/* The folder that has its mount point. That becomes the current one. */
-static int above_find(const struct mount *mount, int self, struct statx *above)
-{
-	const int fd = mounts_open(mount, self);
-
-	if (fd >= 0)
-		close(fd);
-	return fd >= 0 && inode_find(".", above);
-}
-
-/* Would a write succeed in the folder that a mount covers? That has this name in the current folder. */
-static int is_writable_below(const char *name)
-{
-	/* A clone has none of the mounts below. */
-	const int bare = open_tree(AT_FDCWD, ".", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
-
-	return bare >= 0 && faccessat(bare, name, W_OK, AT_SYMLINK_NOFOLLOW) == 0;
-}
-
-/* As the caller sees it, before its child enters another namespace. */
-struct machine {
-	int root;
-	struct statx inode; /* of that */
-	char space[TEXT_BYTES];
+enum role {
+	ROLE_COPY,     /* it may be unmounted at once */
+	ROLE_DOUBTFUL, /* it is kept until SIGKILL, and nobody is signalled for it */
+	ROLE_VOLUME,
 };
 
-static int machine_find(struct machine *machine)
+static const char *bare;
+
+void mounts_bare_set(const char *point)
 {
-	*machine = (struct machine){ .root = open("/", O_PATH | O_CLOEXEC) };
-	return inode_find("/", &machine->inode) &&
-	       readlink("/proc/self/ns/mnt", machine->space, sizeof machine->space - 1) > 0;
+	bare = point;
 }
 
-/* Has the machine itself one of the mounts on that folder? */
-static int is_machines_too(const struct mounts *mounts, const struct machine *machine,
-			   const char *name, const struct statx *above, int self)
+static int is_machines(const struct space *space)
 {
-	struct statx found;
+	char own[TEXT_BYTES] = "";
 
-	if (fchdir(machine->root) || chroot("."))
-		return 0;
-	for (const struct mount *it = mounts->all; it < mounts->all + mounts->count; it++)
-		if (strcmp(it->space.name, machine->space) == 0 && strcmp(name_of(it), name) == 0 &&
-		    above_find(it, self, &found) && inodes_equal(&found, above))
+	return space->pid == 1 || (readlink("/proc/self/ns/mnt", own, sizeof own - 1) > 0 &&
+				   strcmp(own, space->name) == 0);
+}
+
+/* Does it go by propagation when the machine's is unmounted? */
+static int follows(const struct mounts *mounts, const struct footing *footings, size_t index)
+{
+	for (size_t i = 0; footings[index].is_reached && i < mounts->count; i++)
+		if (footings[i].folder == footings[index].folder &&
+		    is_machines(&mounts->all[i].space))
 			return 1;
 	return 0;
 }
 
-/* In a child. A mount inside another of ours goes by that one. */
-static int is_volume(const struct mounts *mounts, const struct mount *mount)
+static int is_young(pid_t pid)
 {
-	struct machine machine;
-	struct statx root, above;
-	const int knows_machine = machine_find(&machine);
-	const int self = mounts_space_enter(mount->space.pid);
+	const int64_t now_ms = clock_now().ns / MONO_NS_PER_MS;
+	struct process process;
 
-	if (!knows_machine || !inode_find("/", &root) || inodes_equal(&root, &machine.inode) ||
-	    !above_find(mount, self, &above) || mounts_get(mounts, (long)above.stx_mnt_id))
-		return 0;
-	return (above.stx_mnt_id == root.stx_mnt_id || is_writable_below(name_of(mount))) &&
-	       !is_machines_too(mounts, &machine, name_of(mount), &above, self);
+	return process_look(pid, &process) == 0 &&
+	       now_ms - (int64_t)process.start * 1000 / sysconf(_SC_CLK_TCK) < YOUNG_MS;
 }
 
-/* -1: not known. */
-static int judge(const struct mounts *mounts, const struct mount *mount, mono_t until)
+static enum role role_of(const struct mounts *mounts, const struct footing *footings, size_t index)
 {
-	const int left_ms = (int)mono_left_ms(clock_now(), until);
-	const pid_t child = left_ms ? fork() : -1;
+	const struct mount *mount = &mounts->all[index];
+	const struct footing *footing = &footings[index];
 
-	if (child == 0)
-		_exit(is_volume(mounts, mount) ? IS_VOLUME : 0);
-	return child < 0 ? -1 : process_child_wait(child, left_ms);
+	/* One inside another goes by that. */
+	if (mount->parent || mounts_get(mounts, footing->parent) || is_machines(&mount->space))
+		return ROLE_COPY;
+	if (!footing->folder)
+		return ROLE_DOUBTFUL;
+	if (footing->is_on_own)
+		return ROLE_VOLUME;
+	if (footing->is_bare || follows(mounts, footings, index))
+		return ROLE_COPY;
+	if (footing->has_other_root)
+		return ROLE_VOLUME;
+	/* A runtime mounts the volumes first, and changes the root afterwards. */
+	return is_young(mount->space.pid) ? ROLE_DOUBTFUL : ROLE_COPY;
 }
 
 void mounts_containers_end(struct mounts *mounts, int signal)
 {
-	const mono_t until = mono_add_ms(clock_now(), JUDGE_MS);
-	char is_done[MOUNTS_MAX] = { 0 };
+	static struct footing footings[MOUNTS_MAX];
+	pid_t signalled = 0;
 
+	if (mounts->count)
+		mounts_footings_find(mounts, bare, footings);
 	for (size_t i = 0; i < mounts->count; i++) {
 		const struct mount *mount = &mounts->all[i];
-		const int verdict = is_done[i] || mount->parent || mount->space.pid == 1
-					    ? 0
-					    : judge(mounts, mount, until);
+		const enum role role = role_of(mounts, footings, i);
 
-		if (verdict == IS_VOLUME && signal)
+		if (role == ROLE_VOLUME && signal && mount->space.pid != signalled) {
 			mounts_space_signal(mount, "as a volume of its container", signal, 0);
-		if (verdict != IS_VOLUME && verdict >= 0)
-			continue;
+			signalled = mount->space.pid;
+		}
 		/* A killed process may hang in the kernel, but it writes no more. */
-		for (size_t k = 0; k < mounts->count; k++)
-			if (mounts->all[k].space.pid == mount->space.pid) {
-				is_done[k] = 1;
+		for (size_t k = 0; role != ROLE_COPY && k < mounts->count; k++)
+			if (mounts->all[k].space.pid == mount->space.pid)
 				mounts->all[k].is_kept = signal != SIGKILL;
-			}
 	}
 }

@@ -335,6 +335,7 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 	dup2(log, STDERR_FILENO);
 	close(log);
 	mounts_spare(is_of_package);
+	mounts_bare_set(taken->point);
 	for (uint64_t round = 0; (remains = remains_end(taken, signal, search, claimers)) ||
 				 loop_check(keeper, taken, err);
 	     round = round_next(round, rounds, &hurry_at, still_writes, remains)) {

@@ -81,7 +81,8 @@ bind_start() {
 # container NUMBER FOLDER SCRIPT [MODE]: the script mounts below its root, the current folder. It opens a file there only for a
 # moment, and adds each row that it has written to $T/NUMBER too. It notes a SIGTERM, and goes on. Its first thread ends if MODE says so.
 container() {
-	there "mkdir -p box$1/data box$1/old box$1/host"
+	local root=$R/${ROOT:-box$1}
+	inside mkdir -p "$root"/{data,old,host}
 	inside setsid -f unshare --mount --propagation slave python3 -Sc "
 import ctypes, os, signal, threading, time
 def write():
@@ -94,7 +95,7 @@ def write():
 told, terms = (os.open(name, os.O_WRONLY | os.O_CREAT) for name in ('$T/$1', '$T/terms$1'))
 libc, for_thread_exit = ctypes.CDLL(None), ctypes.CDLL('libgcc_s.so.1')
 signal.signal(signal.SIGTERM, lambda *_: os.write(terms, b'x'))
-os.system('mount --bind $R/box$1 $R/box$1'), os.chdir('$R/box$1'), os.system('$3; pivot_root . old'), os.chdir('/')
+os.system('mount --rbind $root $root'), os.chdir('$root'), os.system('$3; pivot_root . old'), os.chdir('/')
 libc.umount2(b'/old', 2), libc.prctl(15, b'box$1'), os.write(told, b'.')
 threading.Thread(target=write).start()
 if '${4-}': libc.pthread_exit(None)
@@ -111,6 +112,7 @@ for _ in range(600): time.sleep(0.1)" &>/dev/null
 	losetup --detach "/proc/self/fd/$held"
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
 	await 'running*'
+	container 0 /none "mount --rbind $R/srv host; mount --make-rprivate host"
 	there 'mkdir srv/db/files; mount --bind srv/db/files srv/other'
 	container 1 /data "mount --bind $R/srv/db/files data"
 	container 2 /data/in "mount -t tmpfs t data; mount --mkdir --bind $R/srv/db/files data/in"
@@ -118,17 +120,44 @@ for _ in range(600): time.sleep(0.1)" &>/dev/null
 	container 4 /data "mount --bind $R/srv/db/files data" leaderless
 	container 5 /data "mount --bind $R/srv/db/files data; mount -o remount,bind,ro $R/box5"
 	container 6 /none "mount --rbind $R/srv host"
-	container 7 /none "mount --rbind $R/srv host; mount --make-rprivate host"
-	user 1048 'mount --bind srv/db/files inner' unshare --mount
+	container 7 /host/other "mount --rbind $R/srv host; mount --make-rprivate host"
+	there 'mount --mkdir --bind srv/db/files srv/root8/data'
+	ROOT=srv/root8 container 8 /data "mount --bind $R/srv/db/files data"
+	container 9 /host/in "mount --bind $R/srv/root8 host; mount --mkdir --bind $R/srv/db/files host/in"
+	user 1047 'mount -t tmpfs own jail; mount --mkdir --bind srv/db/files jail/data' unshare --mount
 	user 1049 'cd srv/db'
+	user 1048 'mount --bind srv/db/files inner' unshare --mount
 	halt
-	for n in 1 2 3 4 5; do
+	for n in 1 2 3 4 5 7 8 9; do
 		run ! inside sh -c "ps -eLo state=,comm= | grep -x '[^Z] box$n'"
 		[ "$(debugfs -R "cat files/rows$n" "$device" 2>/dev/null | wc -c)" -ge $(($(wc -c <"$T/$n") - 1)) ]
 	done
-	[[ -s $T/terms1 && ! -s $T/terms6 && ! -s $T/terms7 ]]
+	[[ -s $T/terms1 && ! -s $T/terms0 && ! -s $T/terms6 ]]
+	is_gone 'sleep 1047'
+	# So young a namespace may yet change its root. It stays, and loses its mount last.
 	pid_of 'sleep 1048'
-	inside pkill -KILL -x 'box[67]'
+	[[ $(log) == *"$R/srv/other: unmounted"*"$R/inner: unmounted"* ]]
+	inside pkill -KILL -x 'box[06]'
+}
+
+@test "nor does one whose root is closed to the machine's root, as under rootless podman" {
+	local device held
+	folders
+	mkdir -p "$T"/image/{data,old}
+	mkfs.ext4 -q "$T/disk" 4M
+	mkfs.ext4 -q -O ^has_journal -d "$T/image" "$T/root" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "/proc/self/fd/$held"
+	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
+	await 'running*'
+	inside setsid -f unshare --map-root-user --mount --propagation slave sh -ec "fuse2fs $T/root $R/jail -o allow_other
+		exec unshare --mount perl -e \"chdir '$R/jail'; system 'mount -nc --bind $R/srv/db data && pivot_root . old'; chdir '/'; \\\$0 = '$P'; sleep 900\"" &>/dev/null
+	eventually pid_of "$P"
+	halt
+	is_gone "$P"
+	logged 'as a volume of its container'
+	inside pkill -KILL -f "^fuse2fs $T/root"
 }
 
 @test "a source that is mounted on the same folder stays, with its user" {
@@ -436,7 +465,7 @@ threading.Thread(target=leave).start()" "$P" &>/dev/null
 	thread_leaves
 	halt
 	there "test -d $T/root/$R/srv/db; test ! -e $T/root/$R/srv/db/here"
-	inside pkill -f "^python3.* $P\$"
+	inside pkill -f "^[^ ]*python3.* $P\$"
 }
 
 @test "whose process is killed if a user namespace has locked it" {
