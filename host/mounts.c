@@ -521,6 +521,8 @@ static int needs_space_end(const struct mounts *mounts, const struct mount *moun
 static int unmount_each(struct mounts *mounts, size_t from, const struct round *round)
 {
 	const mono_t until = mono_add_ms(clock_now(), ROUND_MS);
+	const struct mount *locked[MOUNTS_MAX];
+	size_t locked_count = 0;
 	int has_stayed = 0;
 
 	/* The last is on top of the others. */
@@ -541,9 +543,10 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 		if (mount->error == 0)
 			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
 		else if (needs_space_end(mounts, mount, round))
-			mounts_space_signal(mount, "locked in its namespace", SIGKILL, 1);
+			locked[locked_count++] = mount;
 		has_stayed |= mount->error != 0;
 	}
+	mounts_spaces_signal(locked, locked_count, "locked in its namespace", SIGKILL, 1);
 	return has_stayed;
 }
 

@@ -53,9 +53,10 @@ void mounts_processes_each(void (*found)(pid_t pid, void *context), void *contex
 /* For each process, the namespaces of its threads. So one namespace comes many times. */
 void mounts_spaces_each(void (*found)(const struct space *space, void *context), void *context);
 
-/* Signal all processes in the namespace of that mount; `how` they have it is for the log. Without `by_any_thread` only the
- * first counts: another may be that of a container engine, on a visit. */
-void mounts_space_signal(const struct mount *mount, const char *how, int signal, int by_any_thread);
+/* Signal all processes in the namespaces of these mounts, in one pass; `how` they have them is for the log. Without
+ * `by_any_thread` only the first counts: another may be that of a container engine, on a visit. */
+void mounts_spaces_signal(const struct mount *const *mounts, size_t count, const char *how,
+			  int signal, int by_any_thread);
 
 int mounts_is_in_chroot(pid_t pid);
 
@@ -91,7 +92,7 @@ int mounts_are_tied(const struct mount *mount, pid_t pid, long id);
 struct footing {
 	long parent;	    /* the id of that mount */
 	uint32_t folder;    /* a checksum of the file system, and of the path in it */
-	int is_reached;	    /* by propagation: that mount is a peer or a slave */
+	int is_reached;	    /* by propagation: that mount is a slave */
 	int is_bare;	    /* that folder is the one of mounts_bare_set() */
 	int has_other_root; /* its namespace has, than the caller */
 	int is_on_own; /* it stands on that root, or on a file system that the caller does not see */

@@ -84,7 +84,8 @@ void mounts_spaces_each(void (*found)(const struct space *space, void *context),
 }
 
 struct ending {
-	const struct mount *mount;
+	const struct mount *const *mounts;
+	size_t count;
 	const char *how;
 	int signal, by_any_thread;
 };
@@ -92,19 +93,25 @@ struct ending {
 static void member_signal(const struct space *space, void *context)
 {
 	const struct ending *it = context;
-	const pid_t pid = space->pid;
+	size_t i = 0;
 
-	if (pid == 1 || pid == getpid() || strcmp(space->name, it->mount->space.name) != 0 ||
-	    (!it->by_any_thread && !space->is_first))
+	if (space->pid == 1 || space->pid == getpid() || (!it->by_any_thread && !space->is_first))
 		return;
-	daemon_log(DAEMON_WARN, "process %d has %s %s: %s", (int)pid, it->mount->point, it->how,
-		   it->signal == SIGKILL ? "killed" : "SIGTERM");
-	kill(pid, it->signal);
+	while (i < it->count && strcmp(space->name, it->mounts[i]->space.name) != 0)
+		i++;
+	if (i == it->count)
+		return;
+	daemon_log(DAEMON_WARN, "process %d has %s %s: %s", (int)space->pid, it->mounts[i]->point,
+		   it->how, it->signal == SIGKILL ? "killed" : "SIGTERM");
+	kill(space->pid, it->signal);
 }
 
-void mounts_space_signal(const struct mount *mount, const char *how, int signal, int by_any_thread)
+void mounts_spaces_signal(const struct mount *const *mounts, size_t count, const char *how,
+			  int signal, int by_any_thread)
 {
-	mounts_spaces_each(member_signal, &(struct ending){ mount, how, signal, by_any_thread });
+	if (count && signal)
+		mounts_spaces_each(member_signal,
+				   &(struct ending){ mounts, count, how, signal, by_any_thread });
 }
 
 int mounts_space_enter(pid_t pid)

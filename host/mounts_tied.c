@@ -21,7 +21,8 @@ enum { SEARCH_MS = 1000 }; /* a user can make very many mounts */
 struct entry {
 	long id, parent;
 	long group, master; /* peer groups; 0: none */
-	uint32_t device;    /* a checksum of its number */
+	int is_fuse;
+	uint32_t device; /* a checksum of its number */
 	char *root, *point;
 	const struct space *space;
 	struct entry *next; /* in the queue of those that the unmount reaches */
@@ -56,6 +57,7 @@ static void table_add(struct tables *tables, const struct space *space)
 			.group = mounted_row_field(&row, " shared:"),
 			.master = mounted_row_field(&row, " master:"),
 			.device = crc32c(row.words[2], strlen(row.words[2])),
+			.is_fuse = strncmp(row.rest, " - fuse", 7) == 0,
 			.root = root,
 			.point = point,
 			.space = space,
@@ -198,13 +200,17 @@ static uint32_t folder_sum(const struct entry *on, const char *folder)
 	return (on->device ^ crc32c(folder, strlen(folder))) ?: 1;
 }
 
-/* 0: not known. */
-static uint32_t root_sum(const struct tables *tables)
+/* The topmost mount on "/". A process that has not followed it sees the one below too. NULL: not known. */
+static const struct entry *root_find(const struct tables *tables)
 {
-	for (const struct entry *it = tables->all; it < tables->all + tables->count; it++)
-		if (strcmp(it->point, "/") == 0)
-			return folder_sum(it, it->root);
-	return 0;
+	const struct entry *top = NULL;
+
+	for (int pass = 0; pass < 2;
+	     pass++) /* a mount that was moved can be listed before its parent */
+		for (const struct entry *it = tables->all; it < tables->all + tables->count; it++)
+			if (strcmp(it->point, "/") == 0 && (!top || it->parent == top->id))
+				top = it;
+	return top;
 }
 
 static int has_device(const struct tables *tables, uint32_t device)
@@ -234,19 +240,21 @@ static struct footing footing_find(const struct tables *tables, const struct tab
 {
 	const struct entry *it = entry_find(tables, id);
 	const struct entry *parent = it ? entry_find(tables, it->parent) : NULL;
-	const uint32_t root = root_sum(tables), machines_root = root_sum(machine);
+	const struct entry *root = root_find(tables), *machines_root = root_find(machine);
+	int differs;
 	char folder[2 * PATH_MAX];
 
 	if (!root || !machines_root || !parent || parent == it || !folder_find(parent, it, folder))
 		return (struct footing){};
+	differs = folder_sum(root, root->root) != folder_sum(machines_root, machines_root->root);
 	return (struct footing){
 		.parent = parent->id,
 		.folder = folder_sum(parent, folder),
-		.is_reached = parent->group || parent->master,
-		.is_bare = bare && leads_to(machine, bare, parent, folder),
-		.has_other_root = root != machines_root,
-		.is_on_own = !has_device(machine, parent->device) ||
-			     (root != machines_root && strcmp(parent->point, "/") == 0),
+		.is_reached = parent->master != 0,
+		/* A root of FUSE may let nobody through to unmount it. */
+		.is_bare = bare && !root->is_fuse && leads_to(machine, bare, parent, folder),
+		.has_other_root = differs,
+		.is_on_own = !has_device(machine, parent->device) || (differs && parent == root),
 	};
 }
 

@@ -6,8 +6,8 @@
  * count as users, and it loses no mount before they have been killed. Only mount tables are read, for a path may hang, or be
  * closed to root. A mount in another namespace is a volume
  *
- * - if it stands on a file system of that namespace's own;
- * - or if that has another root than the machine, unless the mount follows one of the machine by propagation,
+ * - if it is the root there, or stands on a file system of that namespace's own;
+ * - or if that has another root than the machine, or is about to get one; unless the mount follows one of the machine by propagation,
  *   or stands on the bare mount point.
  */
 #include <signal.h>
@@ -41,7 +41,7 @@ static int is_machines(const struct space *space)
 				   strcmp(own, space->name) == 0);
 }
 
-/* Does it go by propagation when the machine's is unmounted? */
+/* Does it go by propagation when the machine's is unmounted? Of two peers the container's may have been the first. */
 static int follows(const struct mounts *mounts, const struct footing *footings, size_t index)
 {
 	for (size_t i = 0; footings[index].is_reached && i < mounts->count; i++)
@@ -68,6 +68,8 @@ static enum role role_of(const struct mounts *mounts, const struct footing *foot
 	/* One inside another goes by that. */
 	if (mount->parent || mounts_get(mounts, footing->parent) || is_machines(&mount->space))
 		return ROLE_COPY;
+	if (strcmp(mount->point, "/") == 0)
+		return ROLE_VOLUME;
 	if (!footing->folder)
 		return ROLE_DOUBTFUL;
 	if (footing->is_on_own)
@@ -76,14 +78,17 @@ static enum role role_of(const struct mounts *mounts, const struct footing *foot
 		return ROLE_COPY;
 	if (footing->has_other_root)
 		return ROLE_VOLUME;
-	/* A runtime mounts the volumes first, and changes the root afterwards. */
-	return is_young(mount->space.pid) ? ROLE_DOUBTFUL : ROLE_COPY;
+	if (!is_young(mount->space.pid))
+		return ROLE_COPY;
+	/* A runtime mounts the volumes first, and changes the root afterwards. Without `bare` any private copy looks like that. */
+	return bare ? ROLE_VOLUME : ROLE_DOUBTFUL;
 }
 
 void mounts_containers_end(struct mounts *mounts, int signal)
 {
 	static struct footing footings[MOUNTS_MAX];
-	pid_t signalled = 0;
+	const struct mount *volumes[MOUNTS_MAX];
+	size_t count = 0;
 
 	if (mounts->count)
 		mounts_footings_find(mounts, bare, footings);
@@ -91,13 +96,15 @@ void mounts_containers_end(struct mounts *mounts, int signal)
 		const struct mount *mount = &mounts->all[i];
 		const enum role role = role_of(mounts, footings, i);
 
-		if (role == ROLE_VOLUME && signal && mount->space.pid != signalled) {
-			mounts_space_signal(mount, "as a volume of its container", signal, 0);
-			signalled = mount->space.pid;
-		}
-		/* A killed process may hang in the kernel, but it writes no more. */
+		if (role == ROLE_VOLUME)
+			volumes[count++] = mount;
+		/* A killed process may hang in the kernel, but it writes no more.
+		 * The unmount of another on the same folder might propagate. */
 		for (size_t k = 0; role != ROLE_COPY && k < mounts->count; k++)
-			if (mounts->all[k].space.pid == mount->space.pid)
+			if (mounts->all[k].space.pid == mount->space.pid ||
+			    (role == ROLE_VOLUME && footings[i].folder &&
+			     footings[k].folder == footings[i].folder))
 				mounts->all[k].is_kept = signal != SIGKILL;
 	}
+	mounts_spaces_signal(volumes, count, "as a volume of its container", signal, 0);
 }

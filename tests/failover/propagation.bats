@@ -78,12 +78,15 @@ bind_start() {
 	pid_of 'sleep 1042'
 }
 
+# A younger namespace counts as a container that starts.
+is_old() { (($(inside ps -o etimes= -p "$(pid_of "$1")") > 5)); }
+
 # container NUMBER FOLDER SCRIPT [MODE]: the script mounts below its root, the current folder. It opens a file there only for a
 # moment, and adds each row that it has written to $T/NUMBER too. It notes a SIGTERM, and goes on. Its first thread ends if MODE says so.
 container() {
 	local root=$R/${ROOT:-box$1}
 	inside mkdir -p "$root"/{data,old,host}
-	inside setsid -f unshare --mount --propagation slave python3 -Sc "
+	inside setsid -f unshare --mount --propagation "${PROPAGATION:-slave}" python3 -Sc "
 import ctypes, os, signal, threading, time
 def write():
     for _ in range(600):
@@ -96,7 +99,7 @@ told, terms = (os.open(name, os.O_WRONLY | os.O_CREAT) for name in ('$T/$1', '$T
 libc, for_thread_exit = ctypes.CDLL(None), ctypes.CDLL('libgcc_s.so.1')
 signal.signal(signal.SIGTERM, lambda *_: os.write(terms, b'x'))
 os.system('mount --rbind $root $root'), os.chdir('$root'), os.system('$3; pivot_root . old'), os.chdir('/')
-libc.umount2(b'/old', 2), libc.prctl(15, b'box$1'), os.write(told, b'.')
+libc.mount(None, b'/old', None, 0x44000, None), libc.umount2(b'/old', 2), libc.prctl(15, b'box$1'), os.write(told, b'.')
 threading.Thread(target=write).start()
 if '${4-}': libc.pthread_exit(None)
 for _ in range(600): time.sleep(0.1)" &>/dev/null
@@ -122,22 +125,47 @@ for _ in range(600): time.sleep(0.1)" &>/dev/null
 	container 6 /none "mount --rbind $R/srv host"
 	container 7 /host/other "mount --rbind $R/srv host; mount --make-rprivate host"
 	there 'mount --mkdir --bind srv/db/files srv/root8/data'
-	ROOT=srv/root8 container 8 /data "mount --bind $R/srv/db/files data"
+	ROOT=srv/root8 container 8 /data :
+	there 'mount --mkdir -t tmpfs root box9; mkdir srv/app'
+	PROPAGATION=unchanged container 10 /host/in "mount --bind $R/srv/app host; mount --mkdir --bind $R/srv/db/files host/in"
 	container 9 /host/in "mount --bind $R/srv/root8 host; mount --mkdir --bind $R/srv/db/files host/in"
 	user 1047 'mount -t tmpfs own jail; mount --mkdir --bind srv/db/files jail/data' unshare --mount
+	user 1045 'mount --bind srv/db/files inner' unshare --mount
+	eventually is_old 'sleep 1045'
 	user 1049 'cd srv/db'
-	user 1048 'mount --bind srv/db/files inner' unshare --mount
+	user 1046 'mount --bind srv/db/files inner' unshare --mount
+	user 1048 'umount srv/other srv/root8/data srv/app/in' unshare --mount
 	halt
-	for n in 1 2 3 4 5 7 8 9; do
+	for n in 1 2 3 4 5 7 8 9 10; do
 		run ! inside sh -c "ps -eLo state=,comm= | grep -x '[^Z] box$n'"
 		[ "$(debugfs -R "cat files/rows$n" "$device" 2>/dev/null | wc -c)" -ge $(($(wc -c <"$T/$n") - 1)) ]
 	done
 	[[ -s $T/terms1 && ! -s $T/terms0 && ! -s $T/terms6 ]]
 	is_gone 'sleep 1047'
-	# So young a namespace may yet change its root. It stays, and loses its mount last.
+	is_gone 'sleep 1046' # so young a namespace may yet change its root
+	pid_of 'sleep 1045'
 	pid_of 'sleep 1048'
-	[[ $(log) == *"$R/srv/other: unmounted"*"$R/inner: unmounted"* ]]
 	inside pkill -KILL -x 'box[06]'
+}
+
+@test "nor one whose root is on the disk, or has been moved over the old one" {
+	local device held
+	folders
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "/proc/self/fd/$held"
+	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
+	await 'running*'
+	there 'mkdir srv/db/files'
+	ROOT=srv/db/root container 1 /data "mount --bind $R/srv/db/files data"
+	inside setsid -f unshare --mount --fork perl -e "chdir '$R'; system 'mount --bind jail jail; mount --mkdir --bind srv/db/files jail/data';
+		chdir 'jail'; system 'mount -nc --move . /'; chroot '.'; \$0 = '$P'; sleep 900" &>/dev/null
+	eventually pid_of "$P"
+	eventually is_old "$P"
+	halt
+	is_gone "$P"
+	logged 'has / as a volume of its container: killed'
 }
 
 @test "nor does one whose root is closed to the machine's root, as under rootless podman" {
@@ -152,7 +180,7 @@ for _ in range(600): time.sleep(0.1)" &>/dev/null
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
 	await 'running*'
 	inside setsid -f unshare --map-root-user --mount --propagation slave sh -ec "fuse2fs $T/root $R/jail -o allow_other
-		exec unshare --mount perl -e \"chdir '$R/jail'; system 'mount -nc --bind $R/srv/db data && pivot_root . old'; chdir '/'; \\\$0 = '$P'; sleep 900\"" &>/dev/null
+		exec unshare --mount perl -e \"chdir '$R/jail'; system 'mount -nc --rbind $R/srv data && pivot_root . old'; chdir '/'; \\\$0 = '$P'; sleep 900\"" &>/dev/null
 	eventually pid_of "$P"
 	halt
 	is_gone "$P"
