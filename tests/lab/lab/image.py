@@ -52,6 +52,8 @@ TOOLS = ("busybox", "sg_persist", "sg_inq", "sg_turs", "sg_dd", "sg_raw", "sg_co
 # 31 MB that libxml2 drags in (ICU's tables, for character sets that nobody uses here), which would
 # double the time to boot: an empty library of that name stands in for it.
 HOLLOW = re.compile(r"libicudata\.so\.(\d+)$")
+# They come first. A compiler may have brought its own, in a folder that the loader of a guest does not know.
+DEBIAN_LIBRARIES = "/lib/x86_64-linux-gnu"
 
 
 def build_image(target: pathlib.Path, kernel: Kernel, programs: pathlib.Path) -> pathlib.Path:
@@ -154,7 +156,8 @@ def _add_programs(archive: Cpio, programs: dict[str, pathlib.Path]) -> None:
         return
     for inside, file in programs.items():
         archive.file(inside, _stripped(file), 0o755)
-    shown = subprocess.run(["ldd", *programs.values()], capture_output=True, text=True).stdout
+    shown = subprocess.run(["ldd", *programs.values()], capture_output=True, text=True,
+                           env={**os.environ, "LD_LIBRARY_PATH": DEBIAN_LIBRARIES}).stdout
     missing = re.findall(r"(\S+) => not found", shown)
     if missing:
         raise CaseFailed(f"shared libraries are missing on this machine: {' '.join(missing)}")

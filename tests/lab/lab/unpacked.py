@@ -12,6 +12,7 @@ import shutil
 import subprocess
 
 from .case import CaseFailed
+from .image import DEBIAN_LIBRARIES
 
 LIST = pathlib.Path(__file__).parents[3] / "packages.txt"
 LIBRARY_FOLDERS = ("lib", "lib/x86_64-linux-gnu", "usr/lib/x86_64-linux-gnu")
@@ -26,7 +27,7 @@ def unpacked_files(root: pathlib.Path, patterns: list[str]) -> dict[str, bytes]:
         if not found:
             raise CaseFailed(f"no package of [unpacked] in {LIST} has {pattern}")
         files += found
-    search = ":".join(str(root / folder) for folder in LIBRARY_FOLDERS)
+    search = ":".join([*(str(root / folder) for folder in LIBRARY_FOLDERS), DEBIAN_LIBRARIES])
     shown = subprocess.run(["ldd", *files], capture_output=True, text=True,
                            env={**os.environ, "LD_LIBRARY_PATH": search}).stdout
     if missing := set(re.findall(r"(\S+) => not found", shown)):
