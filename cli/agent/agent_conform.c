@@ -120,7 +120,7 @@ static int device_options_read(struct cli *cli, struct device_options *options)
 	struct err err;
 	/* Its author chooses which secret files are read, and where they are sent. */
 	const int fd = is_stdin ? STDIN_FILENO : trust_open(path, TRUST_FILE, &err);
-	FILE *file = is_stdin ? stdin : fdopen(fd, "r");
+	FILE *file = is_stdin ? stdin : fd < 0 ? NULL : fdopen(fd, "r");
 	char text[FILE_BYTES_MAX];
 	struct stat st = {};
 	size_t bytes;
