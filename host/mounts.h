@@ -58,6 +58,9 @@ void mounts_spare(int (*is_spared)(pid_t pid));
  * The text must last. NULL: there is none. */
 void mounts_bare_set(const char *point);
 
+/* Has the last mounts_end() with SIGKILL left a mount to what may be a container that starts? That lasts 5 s at most. */
+int mounts_wait_for_container(void);
+
 /* For a busy block device that is in no mount table, as after "umount -l": signal who uses a file on it. That proves nothing.
  * Files of btrfs are not found, for they show other numbers. `point` is for messages. */
 void mounts_detached_end(const char *number, const char *point, int signal,

@@ -106,7 +106,7 @@ int mounts_tied_is_there(const struct mount *mount, pid_t pid);
 
 /* ---- mounts_volumes.c ---- */
 
-/* Signal the containers that have one as a volume, unless `signal` is 0. Before SIGKILL it sets `is_kept` for all their mounts. */
+/* Signal the containers that have one as a volume, unless `signal` is 0. It sets `is_kept` for what they may still write to. */
 void mounts_containers_end(struct mounts *mounts, int signal);
 
 /* ---- mounts_users.c ---- */

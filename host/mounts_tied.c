@@ -200,17 +200,28 @@ static uint32_t folder_sum(const struct entry *on, const char *folder)
 	return (on->device ^ crc32c(folder, strlen(folder))) ?: 1;
 }
 
-/* The topmost mount on "/". A process that has not followed it sees the one below too. NULL: not known. */
-static const struct entry *root_find(const struct tables *tables)
+/* The next mount on "/". There are several where a root was moved over another. NULL: none is left. */
+static const struct entry *root_next(const struct tables *tables, const struct entry *last)
 {
-	const struct entry *top = NULL;
+	for (size_t i = last ? (size_t)(last - tables->all) + 1 : 0; i < tables->count; i++)
+		if (strcmp(tables->all[i].point, "/") == 0)
+			return &tables->all[i];
+	return NULL;
+}
 
-	for (int pass = 0; pass < 2;
-	     pass++) /* a mount that was moved can be listed before its parent */
-		for (const struct entry *it = tables->all; it < tables->all + tables->count; it++)
-			if (strcmp(it->point, "/") == 0 && (!top || it->parent == top->id))
-				top = it;
-	return top;
+/* One of those that the machine does not have. NULL: there is none. */
+static const struct entry *other_root_find(const struct tables *tables,
+					   const struct tables *machine)
+{
+	for (const struct entry *it = NULL; (it = root_next(tables, it));) {
+		const struct entry *own = root_next(machine, NULL);
+
+		while (own && folder_sum(own, own->root) != folder_sum(it, it->root))
+			own = root_next(machine, own);
+		if (!own)
+			return it;
+	}
+	return NULL;
 }
 
 static int has_device(const struct tables *tables, uint32_t device)
@@ -236,25 +247,24 @@ static int leads_to(const struct tables *machine, const char *path, const struct
 }
 
 static struct footing footing_find(const struct tables *tables, const struct tables *machine,
-				   long id, const char *bare)
+				   const struct entry *root, long id, const char *bare)
 {
 	const struct entry *it = entry_find(tables, id);
 	const struct entry *parent = it ? entry_find(tables, it->parent) : NULL;
-	const struct entry *root = root_find(tables), *machines_root = root_find(machine);
-	int differs;
 	char folder[2 * PATH_MAX];
 
-	if (!root || !machines_root || !parent || parent == it || !folder_find(parent, it, folder))
+	if (!root_next(machine, NULL) || !parent || parent == it ||
+	    !folder_find(parent, it, folder))
 		return (struct footing){};
-	differs = folder_sum(root, root->root) != folder_sum(machines_root, machines_root->root);
 	return (struct footing){
 		.parent = parent->id,
 		.folder = folder_sum(parent, folder),
 		.is_reached = parent->master != 0,
 		/* A root of FUSE may let nobody through to unmount it. */
-		.is_bare = bare && !root->is_fuse && leads_to(machine, bare, parent, folder),
-		.has_other_root = differs,
-		.is_on_own = !has_device(machine, parent->device) || (differs && parent == root),
+		.is_bare = bare && !(root && root->is_fuse) &&
+			   leads_to(machine, bare, parent, folder),
+		.has_other_root = root != NULL,
+		.is_on_own = !has_device(machine, parent->device) || parent == root,
 	};
 }
 
@@ -262,6 +272,7 @@ void mounts_footings_find(const struct mounts *mounts, const char *bare,
 			  struct footing footings[MOUNTS_MAX])
 {
 	struct tables machine = { .until = MONO_NEVER }, tables = {};
+	const struct entry *root = NULL; /* of the namespace, if it is not the machine's */
 
 	table_add(&machine, &(struct space){ .pid = getpid() });
 	for (size_t i = 0; i < mounts->count; i++) {
@@ -272,8 +283,9 @@ void mounts_footings_find(const struct mounts *mounts, const char *bare,
 			tables_free(&tables);
 			tables = (struct tables){ .until = MONO_NEVER };
 			table_add(&tables, &mount->space);
+			root = other_root_find(&tables, &machine);
 		}
-		footings[i] = footing_find(&tables, &machine, mount->id, bare);
+		footings[i] = footing_find(&tables, &machine, root, mount->id, bare);
 	}
 	tables_free(&tables);
 	tables_free(&machine);

@@ -7,7 +7,7 @@
  * closed to root. A mount in another namespace is a volume
  *
  * - if it is the root there, or stands on a file system of that namespace's own;
- * - or if that has another root than the machine, or is about to get one; unless the mount follows one of the machine by propagation,
+ * - or if that has another root than the machine, unless the mount follows one of the machine by propagation,
  *   or stands on the bare mount point.
  */
 #include <signal.h>
@@ -23,8 +23,18 @@ enum { YOUNG_MS = 5000 };
 enum role {
 	ROLE_COPY,     /* it may be unmounted at once */
 	ROLE_DOUBTFUL, /* it is kept until SIGKILL, and nobody is signalled for it */
+	ROLE_STARTING, /* it may become a volume, and is kept while that is awaited */
 	ROLE_VOLUME,
 };
+
+/* One wait for all that this process ends, or a user could prolong it by new namespaces. 0: none has begun. */
+static mono_t wait_end;
+static int is_waiting;
+
+int mounts_wait_for_container(void)
+{
+	return is_waiting;
+}
 
 static const char *bare;
 
@@ -78,10 +88,28 @@ static enum role role_of(const struct mounts *mounts, const struct footing *foot
 		return ROLE_COPY;
 	if (footing->has_other_root)
 		return ROLE_VOLUME;
-	if (!is_young(mount->space.pid))
-		return ROLE_COPY;
-	/* A runtime mounts the volumes first, and changes the root afterwards. Without `bare` any private copy looks like that. */
-	return bare ? ROLE_VOLUME : ROLE_DOUBTFUL;
+	/* A runtime mounts the volumes first, and changes the root afterwards. */
+	return is_young(mount->space.pid) ? ROLE_STARTING : ROLE_COPY;
+}
+
+static int may_wait(void)
+{
+	if (!wait_end.ns)
+		wait_end = mono_add_ms(clock_now(), YOUNG_MS);
+	return mono_before(clock_now(), wait_end);
+}
+
+/* Keep all mounts of that namespace. With `and_twins` also those on the same folders, whose unmounts might propagate. */
+static void space_keep(struct mounts *mounts, const struct footing *footings, pid_t pid,
+		       int and_twins)
+{
+	for (size_t i = 0; i < mounts->count; i++) {
+		if (mounts->all[i].space.pid != pid)
+			continue;
+		mounts->all[i].is_kept = 1;
+		for (size_t k = 0; and_twins && footings[i].folder && k < mounts->count; k++)
+			mounts->all[k].is_kept |= footings[k].folder == footings[i].folder;
+	}
 }
 
 void mounts_containers_end(struct mounts *mounts, int signal)
@@ -90,21 +118,23 @@ void mounts_containers_end(struct mounts *mounts, int signal)
 	const struct mount *volumes[MOUNTS_MAX];
 	size_t count = 0;
 
+	is_waiting = 0;
 	if (mounts->count)
 		mounts_footings_find(mounts, bare, footings);
 	for (size_t i = 0; i < mounts->count; i++) {
 		const struct mount *mount = &mounts->all[i];
 		const enum role role = role_of(mounts, footings, i);
+		const int waits = role == ROLE_STARTING && may_wait();
 
+		/* Those of one namespace stand together. */
+		if (count && volumes[count - 1]->space.pid == mount->space.pid)
+			continue;
 		if (role == ROLE_VOLUME)
 			volumes[count++] = mount;
-		/* A killed process may hang in the kernel, but it writes no more.
-		 * The unmount of another on the same folder might propagate. */
-		for (size_t k = 0; role != ROLE_COPY && k < mounts->count; k++)
-			if (mounts->all[k].space.pid == mount->space.pid ||
-			    (role == ROLE_VOLUME && footings[i].folder &&
-			     footings[k].folder == footings[i].folder))
-				mounts->all[k].is_kept = signal != SIGKILL;
+		is_waiting |= waits && signal == SIGKILL;
+		/* A killed process may hang in the kernel, but it writes no more. */
+		if (waits || (role != ROLE_COPY && signal != SIGKILL))
+			space_keep(mounts, footings, mount->space.pid, role == ROLE_VOLUME);
 	}
 	mounts_spaces_signal(volumes, count, "as a volume of its container", signal, 0);
 }

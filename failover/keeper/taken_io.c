@@ -311,6 +311,8 @@ static uint64_t round_next(uint64_t round, uint64_t rounds, mono_t *hurry_at, in
 		*hurry_at = mono_add_ms(clock_now(), HURRY_MS);
 		return round;
 	}
+	if (mounts_wait_for_container())
+		return round;
 	if (round <= GRACE_ROUNDS + PLAIN_ROUNDS || round >= detached)
 		return round + 1;
 	/* Without a mount a daemon may be writing back. With one, the writer may be the hidden user who is to be found. */

@@ -130,22 +130,42 @@ for _ in range(600): time.sleep(0.1)" &>/dev/null
 	PROPAGATION=unchanged container 10 /host/in "mount --bind $R/srv/app host; mount --mkdir --bind $R/srv/db/files host/in"
 	container 9 /host/in "mount --bind $R/srv/root8 host; mount --mkdir --bind $R/srv/db/files host/in"
 	user 1047 'mount -t tmpfs own jail; mount --mkdir --bind srv/db/files jail/data' unshare --mount
+	there 'mount --mkdir --bind srv/db/files srv/db/sub'
+	container 11 /data/sub "mount --rbind $R/srv/db data"
 	user 1045 'mount --bind srv/db/files inner' unshare --mount
 	eventually is_old 'sleep 1045'
 	user 1049 'cd srv/db'
 	user 1046 'mount --bind srv/db/files inner' unshare --mount
-	user 1048 'umount srv/other srv/root8/data srv/app/in' unshare --mount
+	user 1048 'umount srv/other srv/root8/data srv/app/in srv/db/sub' unshare --mount
 	halt
-	for n in 1 2 3 4 5 7 8 9 10; do
+	for n in 1 2 3 4 5 7 8 9 10 11; do
 		run ! inside sh -c "ps -eLo state=,comm= | grep -x '[^Z] box$n'"
 		[ "$(debugfs -R "cat files/rows$n" "$device" 2>/dev/null | wc -c)" -ge $(($(wc -c <"$T/$n") - 1)) ]
 	done
 	[[ -s $T/terms1 && ! -s $T/terms0 && ! -s $T/terms6 ]]
 	is_gone 'sleep 1047'
-	is_gone 'sleep 1046' # so young a namespace may yet change its root
+	pid_of 'sleep 1046'
 	pid_of 'sleep 1045'
 	pid_of 'sleep 1048'
 	inside pkill -KILL -x 'box[06]'
+}
+
+@test "nor one that changes its root only after the others were killed" {
+	local device held
+	folders
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "/proc/self/fd/$held"
+	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
+	await 'running*'
+	container 1 /data "mount --bind $R/srv/db data"
+	inside setsid -f unshare --mount perl -e "chdir '$R'; system 'mount --bind jail jail; mount --mkdir --bind srv/db jail/data'; \$0 = '$P';
+		select undef, undef, undef, 0.05 until \`cat $HOLDFAST_STATE_DIR/packages/$P.log\` =~ /killed/;
+		select undef, undef, undef, 0.3; chdir 'jail'; system 'pivot_root . .'; sleep 900" &>/dev/null
+	eventually pid_of "$P"
+	halt
+	is_gone "$P"
 }
 
 @test "nor one whose root is on the disk, or has been moved over the old one" {
