@@ -52,7 +52,7 @@ TOOLS = ("busybox", "sg_persist", "sg_inq", "sg_turs", "sg_dd", "sg_raw", "sg_co
 # 31 MB that libxml2 drags in (ICU's tables, for character sets that nobody uses here), which would
 # double the time to boot: an empty library of that name stands in for it.
 HOLLOW = re.compile(r"libicudata\.so\.(\d+)$")
-# They come first. A compiler may have brought its own, in a folder that the loader of a guest does not know.
+# This folder comes first. A compiler may have brought libraries in another, which the loader of a guest does not know.
 DEBIAN_LIBRARIES = "/lib/x86_64-linux-gnu"
 
 
@@ -163,12 +163,12 @@ def _add_programs(archive: Cpio, programs: dict[str, pathlib.Path]) -> None:
         raise CaseFailed(f"shared libraries are missing on this machine: {' '.join(missing)}")
     for library in set(re.findall(r"(/\S+) \(0x", shown)):
         hollow = HOLLOW.search(library)
-        data = _hollow_icu(hollow[1]) if hollow else pathlib.Path(library).read_bytes()
+        data = _hollow_icu(hollow[1]) if hollow else _stripped(pathlib.Path(library))
         archive.file(library, data, 0o755)
 
 
 def _stripped(program: pathlib.Path) -> bytes:
-    """Without what only a debugger reads, which is most of a program of ours."""
+    """Without what only a debugger reads, which is most of a program of ours, and of GCC 16's libstdc++."""
     data = program.read_bytes()
     if b".debug_info" not in data:
         return data
