@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * mounts_tied.c - finds the mounts that keep another one busy by propagation. Callers: mounts.c, mounts_volumes.c.
+ * mounts_tied.c - finds the mounts that keep another one busy by propagation, and what a mount stands on.
+ * Callers: mounts.c, mounts_volumes.c.
  *
  * An unmount propagates to the peers and slaves of the parent: mount_namespaces(7). Below each it takes the mount on the same folder,
  * whatever that is, unless it has mounts inside. So that one is tied to ours: while it is in use, the unmount fails.

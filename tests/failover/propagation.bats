@@ -25,6 +25,15 @@ user() {
 	eventually pid_of "sleep $1"
 }
 
+# It sets $device, which goes with the test.
+disk_make() {
+	local held
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "/proc/self/fd/$held"
+}
+
 bind_start() {
 	start "fs_name $R/${1:-source}" "fs_directory $R/${2:-srv/db}" 'fs_mount_opt "-o bind"'
 	await 'running*'
@@ -63,12 +72,9 @@ bind_start() {
 }
 
 @test "what a container has put in the place of a disk does not keep that mounted; with a mount inside it stays" {
-	local device held swap='umount srv/db; mount -t tmpfs his srv/db; cd srv/db'
+	local device swap='umount srv/db; mount -t tmpfs his srv/db; cd srv/db'
 	folders
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "/proc/self/fd/$held"
+	disk_make
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
 	await 'running*'
 	user 1041 "$swap" unshare --mount --propagation slave
@@ -107,12 +113,9 @@ for _ in range(600): time.sleep(0.1)" &>/dev/null
 }
 
 @test "S11: a container does not run on without its volume; one that only sees the machine's mounts stays" {
-	local device held n
+	local device n
 	folders
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "/proc/self/fd/$held"
+	disk_make
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
 	await 'running*'
 	container 0 /none "mount --rbind $R/srv host; mount --make-rprivate host"
@@ -151,12 +154,9 @@ for _ in range(600): time.sleep(0.1)" &>/dev/null
 }
 
 @test "nor one that changes its root only after the others were killed" {
-	local device held
+	local device
 	folders
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "/proc/self/fd/$held"
+	disk_make
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
 	await 'running*'
 	container 1 /data "mount --bind $R/srv/db data"
@@ -169,12 +169,9 @@ for _ in range(600): time.sleep(0.1)" &>/dev/null
 }
 
 @test "nor one whose root is on the disk, or has been moved over the old one" {
-	local device held
+	local device
 	folders
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "/proc/self/fd/$held"
+	disk_make
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
 	await 'running*'
 	there 'mkdir srv/db/files'
@@ -189,14 +186,11 @@ for _ in range(600): time.sleep(0.1)" &>/dev/null
 }
 
 @test "nor does one whose root is closed to the machine's root, as under rootless podman" {
-	local device held
+	local device
 	folders
 	mkdir -p "$T"/image/{data,old}
-	mkfs.ext4 -q "$T/disk" 4M
 	mkfs.ext4 -q -O ^has_journal -d "$T/image" "$T/root" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "/proc/self/fd/$held"
+	disk_make
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
 	await 'running*'
 	inside setsid -f unshare --map-root-user --mount --propagation slave sh -ec "fuse2fs $T/root $R/jail -o allow_other
@@ -266,12 +260,9 @@ sandbox() {
 
 # binds_end OPTIONS SCRIPT: by fs_name and by the agent, from a disk. The script mounts below it.
 binds_end() {
-	local device held bind force
+	local device bind force
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "/proc/self/fd/$held"
+	disk_make
 	sandbox "$P"
 	# With safe its first stop fails, after the unmount below.
 	script Filesystem '[ $1 != stop ] || [ $OCF_RESKEY_force_unmount = true ] || ! mkdir once ||' "{ umount $R/srv/other/sub; exit 1; }" \
@@ -415,12 +406,9 @@ binds_end() {
 }
 
 @test "nor the disk of another package" {
-	local device held
+	local device
 	folders
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "/proc/self/fd/$held"
+	disk_make
 	start "fs_name $device" "fs_directory $R/srv/db"
 	await 'running*'
 	P=over start "fs_name $R/srv" "fs_directory $R/jail" 'fs_mount_opt "-o rbind"'
@@ -535,12 +523,9 @@ threading.Thread(target=leave).start()" "$P" &>/dev/null
 }
 
 @test "S11: a peer of the disk inside a tmpfs leaves no hidden copy" {
-	local device held
+	local device
 	folders
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "/proc/self/fd/$held"
+	disk_make
 	sandbox cell
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $R/srv/other"
 	await 'running*'
