@@ -32,7 +32,6 @@
 enum {
 	READS_MAX = 4, /* of one mount table */
 	UNMOUNT_MS = 2000,
-	ROUND_MS = 2 * UNMOUNT_MS, /* a user can make many mounts that hang */
 	BARRIER_MAX_MS = 2 * BARRIER_SEARCH_MS,
 };
 
@@ -57,6 +56,14 @@ long mounts_number_read(int folder, const char *path, const char *name)
 static long mount_id_read(int folder, const char *fdinfo)
 {
 	return mounts_number_read(folder, fdinfo, "mnt_id:");
+}
+
+long mounts_id_of(int fd, int self)
+{
+	char fdinfo[32];
+
+	snprintf(fdinfo, sizeof fdinfo, "fdinfo/%d", fd);
+	return mount_id_read(self, fdinfo);
 }
 
 /* ---- what is mounted ---- */
@@ -245,10 +252,8 @@ static int becomes_readable(int fd, int ms)
 	return poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, ms) == 1;
 }
 
-/* Open a mount, and change to the folder that has its mount point. Returns -1 if the path leads
- * elsewhere: a user may own a folder on it. `self` is /proc/self. The path is walked by hand, because
- * RestrictSUIDSGID= of lockd's unit forbids openat2(). */
-static int mount_open(const struct mount *mount, int self)
+/* The path is walked by hand, because RestrictSUIDSGID= of lockd's unit forbids openat2(). */
+int mounts_open(const struct mount *mount, int self)
 {
 	char name[NAME_MAX + 1];
 	int fd = open("/", O_PATH | O_CLOEXEC);
@@ -261,8 +266,7 @@ static int mount_open(const struct mount *mount, int self)
 		fd = failed ? -1 : open(name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 		rest += length;
 	}
-	snprintf(name, sizeof name, "fdinfo/%d", fd);
-	if (fd < 0 || mount_id_read(self, name) == mount->id)
+	if (fd < 0 || mounts_id_of(fd, self) == mount->id)
 		return fd;
 	close(fd);
 	return -1;
@@ -338,7 +342,7 @@ static int propagation_stop(const struct mount *from, int self)
 	int fd = -1, rc;
 
 	for (; from && fd < 0; from = from->parent)
-		fd = mount_open(from, self);
+		fd = mounts_open(from, self);
 	if (fd < 0)
 		return -1;
 	snprintf(path, sizeof path, "fd/%d", fd);
@@ -355,7 +359,7 @@ static int unmount_here(const struct mounts *mounts, const struct mount *mount, 
 
 	if (parent && has_foreign_peers(mounts, parent) && propagation_stop(parent, self))
 		return ESTALE;
-	fd = mount_open(mount, self);
+	fd = mounts_open(mount, self);
 	if (fd < 0)
 		return ESTALE;
 	/* Unmounted while frozen it would keep its device, and nobody would have a path to thaw it by. */
@@ -410,7 +414,7 @@ static int barrier_hold(const struct mounts *mounts, const struct mount *mount, 
 	if (has_foreign_peers(mounts, mount) && propagation_stop(mount, self))
 		return EBUSY;
 	/* By descriptors alone: a user may own a folder on the path. */
-	fd = mount_open(mount, self);
+	fd = mounts_open(mount, self);
 	if (fd < 0)
 		return EBUSY;
 	barrier = fuse_silent_make(connection, fchdir(fd) == 0 || errno != ENOTDIR);
@@ -489,36 +493,25 @@ static int may_be_locked(const struct mount *mount)
 	return differs;
 }
 
-static int (*spares)(pid_t pid);
-
-void mounts_spare(int (*is_spared)(pid_t pid))
-{
-	spares = is_spared;
-}
-
 /* ---- all of it ---- */
 
 /* Barriers that were in vain are followed by a pause of their length. So slow searches do not multiply the time of a stop. */
 static mono_t pause_end;
 
-struct round {
-	int signal, may_bar;
-	enum mounts_search search;
-};
-
 /* A locked mount goes only when the processes of its namespace end.
  * A tied one goes with the other once both are idle, locked or not. So its sandbox has more time. */
 static int needs_space_end(const struct mounts *mounts, const struct mount *mount,
-			   const struct round *round)
+			   const struct mounts_attempt *attempt)
 {
-	return mount->error == EINVAL && round->signal == SIGKILL &&
-	       (!mount->tied_below || round->search == MOUNTS_HIDDEN) && may_be_locked(mount) &&
+	return mount->error == EINVAL && attempt->signal == SIGKILL &&
+	       (!mount->tied_below || attempt->search == MOUNTS_HIDDEN) && may_be_locked(mount) &&
 	       is_still_there(mounts, mount, mount->space.pid) &&
-	       !(spares && spares(mount->space.pid));
+	       !(attempt->is_spared && attempt->is_spared(mount->space.pid));
 }
 
 /* Try each from this index on, once. Returns whether one has stayed. */
-static int unmount_each(struct mounts *mounts, size_t from, const struct round *round)
+static int unmount_each(struct mounts *mounts, size_t from, const struct mounts_attempt *attempt,
+			int may_bar)
 {
 	const mono_t until = mono_add_ms(clock_now(), ROUND_MS);
 	const struct mount *locked[MOUNTS_MAX];
@@ -533,8 +526,8 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 		mount->error = mount->is_kept || mono_reached(begin, until)
 				       ? ETIMEDOUT
 				       : unmount(mounts, mount);
-		if (mount->error == EBUSY && round->may_bar && !has_mount_below(mounts, mount)) {
-			mount->error = unmount_barred(mounts, mount, round->search,
+		if (mount->error == EBUSY && may_bar && !has_mount_below(mounts, mount)) {
+			mount->error = unmount_barred(mounts, mount, attempt->search,
 						      pause_end.ns != 0);
 			if (mount->error)
 				pause_end = mono_add_ms(clock_now(),
@@ -542,7 +535,7 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct round *
 		}
 		if (mount->error == 0)
 			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
-		else if (needs_space_end(mounts, mount, round))
+		else if (needs_space_end(mounts, mount, attempt))
 			locked[locked_count++] = mount;
 		has_stayed |= mount->error != 0;
 	}
@@ -572,25 +565,22 @@ int mounts_need_isolation(const char *number, const struct mounts_only *only)
 	return is_needed;
 }
 
-size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
-		  enum mounts_search search)
+size_t mounts_end(const char *number, const struct mounts_only *only,
+		  const struct mounts_attempt *attempt)
 {
 	static struct mounts mounts;
-	const struct round round = {
-		.signal = signal,
-		.may_bar = search >= MOUNTS_COMING && mono_reached(clock_now(), pause_end),
-		.search = search,
-	};
+	const int may_bar = attempt->search >= MOUNTS_COMING &&
+			    mono_reached(clock_now(), pause_end);
 	size_t found;
 
 	mounts_find(&mounts, number, only);
-	mounts_containers_end(&mounts, signal);
-	if (unmount_each(&mounts, 0, &round) && signal) {
+	mounts_volumes_secure(&mounts, attempt);
+	if (unmount_each(&mounts, 0, attempt, may_bar) && attempt->signal) {
 		const size_t first_tied = mounts.count;
 
 		mounts_tied_add(&mounts);
-		unmount_each(&mounts, first_tied, &round);
-		mounts_users_end(&mounts, signal, search);
+		unmount_each(&mounts, first_tied, attempt, may_bar);
+		mounts_users_end(&mounts, attempt->signal, attempt->search);
 	}
 	found = mounts.count + mounts.unread + !mounts.spaces_count;
 	mounts_free(&mounts);

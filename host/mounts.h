@@ -9,6 +9,7 @@
  *
  * What is mounted on or below a mount of the device is unmounted first, and its users are ended too. The cover of a slave stays.
  * So are those of a mount that keeps it busy by propagation: mounts_tied.c.
+ * A container or a sandbox must not go on writing to the folder that an unmount uncovers: mounts_volumes.c.
  *
  * Killing cannot win against a loop that starts the next user at once. A barrier does:
  *	1. A child covers the mount with a file system that never answers. New users sleep in that.
@@ -38,28 +39,28 @@ struct mounts_only {
 	int is_layer;	 /* instead: the overlays that have a layer there, and are nobody's root */
 };
 
+/* One attempt. The caller repeats it, the mildest first. */
+struct mounts_attempt {
+	/* For processes that keep it from being unmounted, and for all in a container that has it as a volume; 0: none.
+	 * Such a volume is unmounted only after SIGKILL. */
+	int signal;
+	enum mounts_search search;
+	/* Where the caller has mounted it. A container just loses its copy there, and goes on. NULL: not known. */
+	const char *bare;
+	/* A copy that a user namespace has locked ends with all processes of its mount namespace, unless this says so of one
+	 * of them. It may be NULL. */
+	int (*is_spared)(pid_t pid);
+};
+
 /* `number`: "8:16", as in sysfs; with `only` it may be "" for any.
- * `signal`: for processes that keep it from being unmounted, and for all in a container that has it as a volume; 0: none.
- * Such a volume is unmounted only after SIGKILL.
  * A slow search of one user's processes goes on in a child, which ends with the caller's thread.
  * `only` may be NULL. Returns how many mounts it has found; they may be gone now.
  * S1: a mount table that cannot be read counts as one. */
-size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
-		  enum mounts_search search);
+size_t mounts_end(const char *number, const struct mounts_only *only,
+		  const struct mounts_attempt *attempt);
 
 /* Would mounts_end() make one of them private, so that an unmount below it does not reach a peer that is to stay? */
 int mounts_need_isolation(const char *number, const struct mounts_only *only);
-
-/* A copy that a user namespace has locked ends with all processes of its mount namespace. From now on mounts_end() first asks
- * this of one of them, and leaves them alone if it says so. NULL: it asks nobody. */
-void mounts_spare(int (*is_spared)(pid_t pid));
-
-/* This mount point takes no writes once it is bare. So from now on a container just loses its copy there, and goes on.
- * The text must last. NULL: there is none. */
-void mounts_bare_set(const char *point);
-
-/* Has the last mounts_end() with SIGKILL left a mount to what may be a container that starts? That lasts 5 s at most. */
-int mounts_wait_for_container(void);
 
 /* For a busy block device that is in no mount table, as after "umount -l": signal who uses a file on it. That proves nothing.
  * Files of btrfs are not found, for they show other numbers. `point` is for messages. */

@@ -11,6 +11,9 @@
 
 enum { MOUNTS_MAX = 1024, SPACES_MAX = 1024, TEXT_BYTES = 64 };
 
+/* For all unmounts of one attempt, and for all seals. A user can make many mounts that hang. */
+enum { ROUND_MS = 4000 };
+
 /* How long the searches behind a barrier are waited for. */
 enum { BARRIER_SEARCH_MS = 4000 };
 
@@ -77,6 +80,13 @@ void mounts_append(struct mounts *mounts, const struct mount *mount);
 /* A number from a file of /proc; -1: not known. */
 long mounts_number_read(int folder, const char *path, const char *name);
 
+/* For a child. `self` is /proc/self. The id of the mount of one of its descriptors; -1: not known. */
+long mounts_id_of(int fd, int self);
+
+/* For a child in its namespace: open a mount, and change to the folder that has its mount point. Returns -1 if the path leads
+ * elsewhere: a user may own a folder on it. */
+int mounts_open(const struct mount *mount, int self);
+
 /* Does this file of /proc tell of a descriptor on one of the mounts? `pid` is the process that it stems from. */
 int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo);
 
@@ -93,7 +103,10 @@ struct footing {
 	long parent;	    /* the id of that mount */
 	uint32_t folder;    /* a checksum of the file system, and of the path in it */
 	int is_reached;	    /* by propagation: that mount is a slave */
-	int is_bare;	    /* that folder is the one of mounts_bare_set() */
+	int is_shared;	    /* that mount may have peers */
+	int is_stacked;	    /* it covers the root of that mount */
+	int is_sealed;	    /* that mount is a seal */
+	int is_bare;	    /* that folder is `bare` */
 	int has_other_root; /* its namespace has, than the caller */
 	int is_on_own; /* it stands on that root, or on a file system that the caller does not see */
 };
@@ -104,10 +117,18 @@ void mounts_footings_find(const struct mounts *mounts, const char *bare,
 /* Does this process still see that one? */
 int mounts_tied_is_there(const struct mount *mount, pid_t pid);
 
+/* ---- mounts_seal.c ---- */
+
+#define SEAL_SOURCE "holdfast-seal"
+
+/* Put a seal beneath it. 0, or an errno. EALREADY: the folder is immutable, and needs none. ESTALE: its path does not lead to it now.
+ * EINVAL: it cannot have one, for it is stacked, or a user namespace has locked a mount beside it. */
+int mounts_seal(const struct mount *mount, const struct footing *footing);
+
 /* ---- mounts_volumes.c ---- */
 
-/* Signal the containers that have one as a volume, unless `signal` is 0. It sets `is_kept` for what they may still write to. */
-void mounts_containers_end(struct mounts *mounts, int signal);
+/* Before the unmounts: signal the containers, and seal the folders. It sets `is_kept` for what must not be unmounted yet. */
+void mounts_volumes_secure(struct mounts *mounts, const struct mounts_attempt *attempt);
 
 /* ---- mounts_users.c ---- */
 

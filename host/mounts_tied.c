@@ -7,6 +7,7 @@
  * whatever that is, unless it has mounts inside. So that one is tied to ours: while it is in use, the unmount fails.
  */
 #include <errno.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +23,7 @@ enum { SEARCH_MS = 1000 }; /* a user can make very many mounts */
 struct entry {
 	long id, parent;
 	long group, master; /* peer groups; 0: none */
-	int is_fuse;
+	int is_fuse, is_seal;
 	uint32_t device; /* a checksum of its number */
 	char *root, *point;
 	const struct space *space;
@@ -59,6 +60,7 @@ static void table_add(struct tables *tables, const struct space *space)
 			.master = mounted_row_field(&row, " master:"),
 			.device = crc32c(row.words[2], strlen(row.words[2])),
 			.is_fuse = strncmp(row.rest, " - fuse", 7) == 0,
+			.is_seal = fnmatch(" - tmpfs " SEAL_SOURCE " ro*", row.rest, 0) == 0,
 			.root = root,
 			.point = point,
 			.space = space,
@@ -261,6 +263,9 @@ static struct footing footing_find(const struct tables *tables, const struct tab
 		.parent = parent->id,
 		.folder = folder_sum(parent, folder),
 		.is_reached = parent->master != 0,
+		.is_shared = parent->group != 0,
+		.is_stacked = strcmp(parent->point, it->point) == 0,
+		.is_sealed = parent->is_seal,
 		/* A root of FUSE may let nobody through to unmount it. */
 		.is_bare = bare && !(root && root->is_fuse) &&
 			   leads_to(machine, bare, parent, folder),

@@ -1,47 +1,40 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * mounts_volumes.c - ends the containers that have one of the mounts as a volume. Caller: mounts.c.
+ * mounts_volumes.c - sees to it that no container or sandbox writes to the folder that an unmount uncovers. Caller: mounts.c.
  *
- * S11: without its volume a container would write into its own layer, and believe that it has stored that. So all its processes
- * count as users, and it loses no mount before they have been killed. Only mount tables are read, for a path may hang, or be
- * closed to root. A mount in another namespace is a volume
+ * S11: it would believe that it has stored that. There are two means.
+ *
+ * A container ends with its volume: all its processes count as users, and it loses no mount before they have been killed.
+ * Only mount tables are read for that, for a path may hang, or be closed to root. A mount in another namespace is a volume
  *
  * - if it is the root there, or stands on a file system of that namespace's own;
  * - or if that has another root than the machine, unless the mount follows one of the machine by propagation,
  *   or stands on the bare mount point.
+ *
+ * A seal (mounts_seal.c) kills nobody. It takes the place
+ *
+ * - of any other mount that the machine does not have: that of BindPaths=, or of a container that has not changed its root yet;
+ * - of a named volume. Its engine counts it as mounted until it has unmounted something there, and would give the uncovered
+ *   folder to the next container.
+ *
+ * The machine's other mounts get no seal, for systemd and scripts would take it for the mount.
  */
+#include <errno.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "host/clock.h"
+#include "host/daemon.h"
 #include "host/mounts_parts.h"
-#include "host/process.h"
-
-enum { YOUNG_MS = 5000 };
 
 enum role {
 	ROLE_COPY,     /* it may be unmounted at once */
+	ROLE_UNSEALED, /* it may once it has a seal */
+	ROLE_HIDDEN,   /* it is kept until its path leads to it */
 	ROLE_DOUBTFUL, /* it is kept until SIGKILL, and nobody is signalled for it */
-	ROLE_STARTING, /* it may become a volume, and is kept while that is awaited */
 	ROLE_VOLUME,
 };
-
-/* One wait for all that this process ends, or a user could prolong it by new namespaces. 0: none has begun. */
-static mono_t wait_end;
-static int is_waiting;
-
-int mounts_wait_for_container(void)
-{
-	return is_waiting;
-}
-
-static const char *bare;
-
-void mounts_bare_set(const char *point)
-{
-	bare = point;
-}
 
 static int is_machines(const struct space *space)
 {
@@ -51,23 +44,26 @@ static int is_machines(const struct space *space)
 				   strcmp(own, space->name) == 0);
 }
 
-/* Does it go by propagation when the machine's is unmounted? Of two peers the container's may have been the first. */
-static int follows(const struct mounts *mounts, const struct footing *footings, size_t index)
+/* Has the machine another one on the same folder? */
+static int has_twin(const struct mounts *mounts, const struct footing *footings, size_t index)
 {
-	for (size_t i = 0; footings[index].is_reached && i < mounts->count; i++)
-		if (footings[i].folder == footings[index].folder &&
+	for (size_t i = 0; i < mounts->count; i++)
+		if (i != index && footings[i].folder == footings[index].folder &&
 		    is_machines(&mounts->all[i].space))
 			return 1;
 	return 0;
 }
 
-static int is_young(pid_t pid)
+/* Does it go by propagation when the machine's is unmounted? Of two peers the container's may have been the first. */
+static int follows(const struct mounts *mounts, const struct footing *footings, size_t index)
 {
-	const int64_t now_ms = clock_now().ns / MONO_NS_PER_MS;
-	struct process process;
+	return footings[index].is_reached && has_twin(mounts, footings, index);
+}
 
-	return process_look(pid, &process) == 0 &&
-	       now_ms - (int64_t)process.start * 1000 / sysconf(_SC_CLK_TCK) < YOUNG_MS;
+/* As podman, docker and nerdctl name its folder. */
+static int is_named_volume(const char *point)
+{
+	return strcmp(strrchr(point, '/'), "/_data") == 0;
 }
 
 static enum role role_of(const struct mounts *mounts, const struct footing *footings, size_t index)
@@ -76,27 +72,49 @@ static enum role role_of(const struct mounts *mounts, const struct footing *foot
 	const struct footing *footing = &footings[index];
 
 	/* One inside another goes by that. */
-	if (mount->parent || mounts_get(mounts, footing->parent) || is_machines(&mount->space))
+	if (mount->parent || mounts_get(mounts, footing->parent) || footing->is_sealed)
 		return ROLE_COPY;
+	if (is_machines(&mount->space))
+		return is_named_volume(mount->point) && !footing->is_bare &&
+				       (mount->space.pid == 1 || !follows(mounts, footings, index))
+			       ? ROLE_UNSEALED
+			       : ROLE_COPY;
 	if (strcmp(mount->point, "/") == 0)
 		return ROLE_VOLUME;
 	if (!footing->folder)
 		return ROLE_DOUBTFUL;
 	if (footing->is_on_own)
 		return ROLE_VOLUME;
-	if (footing->is_bare || follows(mounts, footings, index))
+	if (follows(mounts, footings, index))
 		return ROLE_COPY;
-	if (footing->has_other_root)
+	if (footing->has_other_root && !footing->is_bare)
 		return ROLE_VOLUME;
-	/* A runtime mounts the volumes first, and changes the root afterwards. */
-	return is_young(mount->space.pid) ? ROLE_STARTING : ROLE_COPY;
+	/* The seal of a peer would reach the machine. */
+	if (footing->is_shared || !footing->has_other_root)
+		return has_twin(mounts, footings, index) ? ROLE_COPY : ROLE_UNSEALED;
+	return ROLE_UNSEALED;
 }
 
-static int may_wait(void)
+/* Returns the role that it has afterwards. */
+static enum role seal(const struct mount *mount, const struct footing *footing, int signal,
+		      mono_t until)
 {
-	if (!wait_end.ns)
-		wait_end = mono_add_ms(clock_now(), YOUNG_MS);
-	return mono_before(clock_now(), wait_end);
+	const int error = mono_before(clock_now(), until) ? mounts_seal(mount, footing) : ETIMEDOUT;
+
+	if (error == 0)
+		daemon_log(DAEMON_WARN, "%s: sealed, so that nothing is written below the mount",
+			   mount->point);
+	if (error == 0 || error == EALREADY || (error == EINVAL && footing->is_bare))
+		return ROLE_COPY;
+	if (error == ESTALE || error == ESRCH)
+		return ROLE_HIDDEN;
+	if (error == EINVAL && !is_machines(&mount->space))
+		return ROLE_VOLUME;
+	if (signal == SIGKILL)
+		daemon_log(DAEMON_WARN,
+			   "%s: cannot be sealed: %s; what is written there stays on this node",
+			   mount->point, strerror(error));
+	return ROLE_DOUBTFUL;
 }
 
 /* Keep all mounts of that namespace. With `and_twins` also those on the same folders, whose unmounts might propagate. */
@@ -112,29 +130,31 @@ static void space_keep(struct mounts *mounts, const struct footing *footings, pi
 	}
 }
 
-void mounts_containers_end(struct mounts *mounts, int signal)
+void mounts_volumes_secure(struct mounts *mounts, const struct mounts_attempt *attempt)
 {
 	static struct footing footings[MOUNTS_MAX];
 	const struct mount *volumes[MOUNTS_MAX];
 	size_t count = 0;
+	mono_t until;
 
-	is_waiting = 0;
 	if (mounts->count)
-		mounts_footings_find(mounts, bare, footings);
+		mounts_footings_find(mounts, attempt->bare, footings);
+	until = mono_add_ms(clock_now(), ROUND_MS);
 	for (size_t i = 0; i < mounts->count; i++) {
-		const struct mount *mount = &mounts->all[i];
-		const enum role role = role_of(mounts, footings, i);
-		const int waits = role == ROLE_STARTING && may_wait();
+		struct mount *mount = &mounts->all[i];
+		enum role role = role_of(mounts, footings, i);
 
 		/* Those of one namespace stand together. */
 		if (count && volumes[count - 1]->space.pid == mount->space.pid)
 			continue;
+		if (role == ROLE_UNSEALED)
+			role = seal(mount, &footings[i], attempt->signal, until);
 		if (role == ROLE_VOLUME)
 			volumes[count++] = mount;
-		is_waiting |= waits && signal == SIGKILL;
+		mount->is_kept |= role == ROLE_HIDDEN;
 		/* A killed process may hang in the kernel, but it writes no more. */
-		if (waits || (role != ROLE_COPY && signal != SIGKILL))
+		if (role >= ROLE_DOUBTFUL && attempt->signal != SIGKILL)
 			space_keep(mounts, footings, mount->space.pid, role == ROLE_VOLUME);
 	}
-	mounts_spaces_signal(volumes, count, "as a volume of its container", signal, 0);
+	mounts_spaces_signal(volumes, count, "as a volume of its container", attempt->signal, 0);
 }

@@ -211,14 +211,14 @@ const struct mounted *taken_find(const struct taken *taken, const struct mounted
 }
 
 /* S11: without a device nothing tells of the copies in private mount namespaces, so they are looked for. */
-static int copies_end(const struct taken *taken, int signal, enum mounts_search search)
+static int copies_end(const struct taken *taken, const struct mounts_attempt *attempt)
 {
 	const struct mounts_only only = { .point = taken->point, .origin = taken->origin };
 	const char *number = has_anonymous_number(taken) ? taken->shown : taken_number_shown(taken);
 
 	if (taken->btrfs[0] && !btrfs_incarnation(taken->btrfs))
 		return 0;
-	return taken->has_copies && only.origin && mounts_end(number, &only, signal, search) > 0;
+	return taken->has_copies && only.origin && mounts_end(number, &only, attempt) > 0;
 }
 
 /* Who is ended, of those who have the device itself open. */
@@ -228,7 +228,7 @@ enum claimers { CLAIMERS_NONE, CLAIMERS_WRITING, CLAIMERS_ALL };
 enum remains { REMAINS_NONE, REMAINS_MOUNTS, REMAINS_UNSEEN };
 
 /* Try once to end its mounts. Returns what there was to end. */
-static enum remains remains_end(const struct taken *taken, int signal, enum mounts_search search,
+static enum remains remains_end(const struct taken *taken, const struct mounts_attempt *attempt,
 				enum claimers claimers)
 {
 	struct mounted stack[MOUNTED_MAX];
@@ -237,14 +237,15 @@ static enum remains remains_end(const struct taken *taken, int signal, enum moun
 	if (taken_may_be_used(taken)) {
 		const struct mounts_only overlays = { .point = taken->point, .is_layer = 1 };
 
-		if (mounts_end(taken_number_shown(taken), NULL, signal, search))
+		if (mounts_end(taken_number_shown(taken), NULL, attempt))
 			return REMAINS_MOUNTS;
-		if (signal) {
-			mounts_end("", &overlays, signal, search);
-			mounts_detached_end(taken->number, taken->point, signal, search);
+		if (attempt->signal) {
+			mounts_end("", &overlays, attempt);
+			mounts_detached_end(taken->number, taken->point, attempt->signal,
+					    attempt->search);
 			/* An admin's fsck claims the device. A daemon of FUSE still writes its cache. */
 			if (taken->fuse == NO_FUSE && claimers && taken_may_be_used(taken))
-				mounts_claimers_end(taken->number, taken->source, signal,
+				mounts_claimers_end(taken->number, taken->source, attempt->signal,
 						    claimers == CLAIMERS_ALL);
 		}
 		return REMAINS_UNSEEN;
@@ -252,8 +253,8 @@ static enum remains remains_end(const struct taken *taken, int signal, enum moun
 	if (own && !taken->is_device_only)
 		mounts_end(own->number,
 			   &(struct mounts_only){ .point = taken->point, .origin = own->origin },
-			   signal, search);
-	else if (!copies_end(taken, signal, search))
+			   attempt);
+	else if (!copies_end(taken, attempt))
 		return REMAINS_NONE;
 	return REMAINS_MOUNTS;
 }
@@ -311,8 +312,6 @@ static uint64_t round_next(uint64_t round, uint64_t rounds, mono_t *hurry_at, in
 		*hurry_at = mono_add_ms(clock_now(), HURRY_MS);
 		return round;
 	}
-	if (mounts_wait_for_container())
-		return round;
 	if (round <= GRACE_ROUNDS + PLAIN_ROUNDS || round >= detached)
 		return round + 1;
 	/* Without a mount a daemon may be writing back. With one, the writer may be the hidden user who is to be found. */
@@ -325,42 +324,43 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 {
 	const uint64_t rounds = GRACE_ROUNDS +
 				KILL_ROUNDS * ((uint64_t)keeper->package->umount_retries + 1);
-	enum mounts_search search = MOUNTS_OPEN;
+	struct mounts_attempt attempt = { .signal = SIGTERM,
+					  .search = MOUNTS_OPEN,
+					  .bare = taken->point,
+					  .is_spared = is_of_package };
 	const int log = log_open(O_WRONLY);
 	mono_t hurry_at = mono_add_ms(clock_now(), HURRY_MS);
 	enum claimers claimers = CLAIMERS_WRITING;
 	struct device_flow flow = { 0 };
-	int signal = SIGTERM, still_writes = 0;
+	int still_writes = 0;
 	enum remains remains;
 
 	/* mounts_end() tells there whom it ends. */
 	dup2(log, STDERR_FILENO);
 	close(log);
-	mounts_spare(is_of_package);
-	mounts_bare_set(taken->point);
-	for (uint64_t round = 0; (remains = remains_end(taken, signal, search, claimers)) ||
-				 loop_check(keeper, taken, err);
+	for (uint64_t round = 0;
+	     (remains = remains_end(taken, &attempt, claimers)) || loop_check(keeper, taken, err);
 	     round = round_next(round, rounds, &hurry_at, still_writes, remains)) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
 				       "see whether its disk answers; look for a mount above it, "
 				       "and an NFS export, overlay, loop device or swap file on it",
 				       "%.200s: stays in use", taken->point);
-		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
+		attempt.signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
 		still_writes = keeper->may_wait && device_still_writes(&flow, taken->number);
 		claimers = round + DETACHED_ROUNDS >= rounds ? CLAIMERS_ALL
 			   : still_writes		     ? CLAIMERS_NONE
 							     : CLAIMERS_WRITING;
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
 		if (round + SUSPICIOUS_ROUNDS >= rounds)
-			search = MOUNTS_HIDDEN;
-		else if (signal)
-			search = round < GRACE_ROUNDS + PLAIN_ROUNDS ? MOUNTS_MAPPED
-								     : MOUNTS_COMING;
+			attempt.search = MOUNTS_HIDDEN;
+		else if (attempt.signal)
+			attempt.search = round < GRACE_ROUNDS + PLAIN_ROUNDS ? MOUNTS_MAPPED
+									     : MOUNTS_COMING;
 		if (round + SUSPICIOUS_ROUNDS == rounds || round + DETACHED_ROUNDS == rounds)
 			mounts_searches_await();
-		if (search == MOUNTS_HIDDEN || (has_spared && taken_copies_detach(taken))) {
-			mounts_spare(NULL);
+		if (attempt.search == MOUNTS_HIDDEN || (has_spared && taken_copies_detach(taken))) {
+			attempt.is_spared = NULL;
 			has_spared = 0;
 		}
 		if (round + DETACHED_ROUNDS == rounds)

@@ -204,7 +204,9 @@ static void device_try(const char *folder, int signal, enum reach reach, unsigne
 		return;
 	if (depth < DEPTH_MAX)
 		device_loops_each(number, loop_try, &attempt);
-	if (mounts_end(number, NULL, signal, search) || !signal || !is_claimed(number))
+	if (mounts_end(number, NULL,
+		       &(struct mounts_attempt){ .signal = signal, .search = search }) ||
+	    !signal || !is_claimed(number))
 		return;
 	snprintf(name, sizeof name, "device %s", number);
 	mounts_detached_end(number, name, signal, search);

@@ -1,38 +1,15 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# propagation.bats - jails and containers around a package's mount. A stop ends those users who would cost the node, and no others.
+# propagation.bats - jails and sandboxes around a package's mount. A stop ends those users who would cost the node, and no others.
 # shellcheck disable=SC2016
 
 bats_require_minimum_version 1.5.0
 load keeper
+load jails
 
 setup_file() { box_up; }
 teardown_file() { box_down; }
-
-# The folder $R/srv is shared, as everything is under systemd.
-folders() {
-	R=/run/$P
-	inside mkdir -p "$R"/{source,srv,jail,inner}
-	there 'mount -t tmpfs -o mode=755 srv srv; mount --make-shared srv; mkdir srv/db srv/other'
-}
-
-there() { inside sh -ec "cd $R; $1"; }
-
-# user NUMBER SCRIPT [WRAPPER...]: he stays where the script has led him
-user() {
-	inside setsid -f "${@:3}" sh -ec "cd $R; $2; exec sleep $1" &>/dev/null
-	eventually pid_of "sleep $1"
-}
-
-# It sets $device, which goes with the test.
-disk_make() {
-	local held
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "/proc/self/fd/$held"
-}
 
 bind_start() {
 	start "fs_name $R/${1:-source}" "fs_directory $R/${2:-srv/db}" 'fs_mount_opt "-o bind"'
@@ -82,124 +59,6 @@ bind_start() {
 	halt
 	is_gone 'sleep 1041'
 	pid_of 'sleep 1042'
-}
-
-# A younger namespace counts as a container that starts.
-is_old() { (($(inside ps -o etimes= -p "$(pid_of "$1")") > 5)); }
-
-# container NUMBER FOLDER SCRIPT [MODE]: the script mounts below its root, the current folder. It opens a file there only for a
-# moment, and adds each row that it has written to $T/NUMBER too. It notes a SIGTERM, and goes on. Its first thread ends if MODE says so.
-container() {
-	local root=$R/${ROOT:-box$1}
-	inside mkdir -p "$root"/{data,old,host}
-	inside setsid -f unshare --mount --propagation "${PROPAGATION:-slave}" python3 -Sc "
-import ctypes, os, signal, threading, time
-def write():
-    for _ in range(600):
-        try:
-            file = os.open('$2/rows$1', os.O_WRONLY | os.O_CREAT | os.O_APPEND)
-            os.write(file, b'x'), os.close(file), os.write(told, b'x')
-        except OSError: pass
-        time.sleep(0.1)
-told, terms = (os.open(name, os.O_WRONLY | os.O_CREAT) for name in ('$T/$1', '$T/terms$1'))
-libc, for_thread_exit = ctypes.CDLL(None), ctypes.CDLL('libgcc_s.so.1')
-signal.signal(signal.SIGTERM, lambda *_: os.write(terms, b'x'))
-os.system('mount --rbind $root $root'), os.chdir('$root'), os.system('$3; pivot_root . old'), os.chdir('/')
-libc.mount(None, b'/old', None, 0x44000, None), libc.umount2(b'/old', 2), libc.prctl(15, b'box$1'), os.write(told, b'.')
-threading.Thread(target=write).start()
-if '${4-}': libc.pthread_exit(None)
-for _ in range(600): time.sleep(0.1)" &>/dev/null
-	eventually test -s "$T/$1"
-}
-
-@test "S11: a container does not run on without its volume; one that only sees the machine's mounts stays" {
-	local device n
-	folders
-	disk_make
-	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
-	await 'running*'
-	container 0 /none "mount --rbind $R/srv host; mount --make-rprivate host"
-	there 'mkdir srv/db/files; mount --bind srv/db/files srv/other'
-	container 1 /data "mount --bind $R/srv/db/files data"
-	container 2 /data/in "mount -t tmpfs t data; mount --mkdir --bind $R/srv/db/files data/in"
-	container 3 /data/in "mount --bind $R/srv/db data; mount --mkdir --bind $R/srv/db/files data/in"
-	container 4 /data "mount --bind $R/srv/db/files data" leaderless
-	container 5 /data "mount --bind $R/srv/db/files data; mount -o remount,bind,ro $R/box5"
-	container 6 /none "mount --rbind $R/srv host"
-	container 7 /host/other "mount --rbind $R/srv host; mount --make-rprivate host"
-	there 'mount --mkdir --bind srv/db/files srv/root8/data'
-	ROOT=srv/root8 container 8 /data :
-	there 'mount --mkdir -t tmpfs root box9; mkdir srv/app'
-	PROPAGATION=unchanged container 10 /host/in "mount --bind $R/srv/app host; mount --mkdir --bind $R/srv/db/files host/in"
-	container 9 /host/in "mount --bind $R/srv/root8 host; mount --mkdir --bind $R/srv/db/files host/in"
-	user 1047 'mount -t tmpfs own jail; mount --mkdir --bind srv/db/files jail/data' unshare --mount
-	there 'mount --mkdir --bind srv/db/files srv/db/sub'
-	container 11 /data/sub "mount --rbind $R/srv/db data"
-	user 1045 'mount --bind srv/db/files inner' unshare --mount
-	eventually is_old 'sleep 1045'
-	user 1049 'cd srv/db'
-	user 1046 'mount --bind srv/db/files inner' unshare --mount
-	user 1048 'umount srv/other srv/root8/data srv/app/in srv/db/sub' unshare --mount
-	halt
-	for n in 1 2 3 4 5 7 8 9 10 11; do
-		run ! inside sh -c "ps -eLo state=,comm= | grep -x '[^Z] box$n'"
-		[ "$(debugfs -R "cat files/rows$n" "$device" 2>/dev/null | wc -c)" -ge $(($(wc -c <"$T/$n") - 1)) ]
-	done
-	[[ -s $T/terms1 && ! -s $T/terms0 && ! -s $T/terms6 ]]
-	is_gone 'sleep 1047'
-	pid_of 'sleep 1046'
-	pid_of 'sleep 1045'
-	pid_of 'sleep 1048'
-	inside pkill -KILL -x 'box[06]'
-}
-
-@test "nor one that changes its root only after the others were killed" {
-	local device
-	folders
-	disk_make
-	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
-	await 'running*'
-	container 1 /data "mount --bind $R/srv/db data"
-	inside setsid -f unshare --mount perl -e "chdir '$R'; system 'mount --bind jail jail; mount --mkdir --bind srv/db jail/data'; \$0 = '$P';
-		select undef, undef, undef, 0.05 until \`cat $HOLDFAST_STATE_DIR/packages/$P.log\` =~ /killed/;
-		select undef, undef, undef, 0.3; chdir 'jail'; system 'pivot_root . .'; sleep 900" &>/dev/null
-	eventually pid_of "$P"
-	halt
-	is_gone "$P"
-}
-
-@test "nor one whose root is on the disk, or has been moved over the old one" {
-	local device
-	folders
-	disk_make
-	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
-	await 'running*'
-	there 'mkdir srv/db/files'
-	ROOT=srv/db/root container 1 /data "mount --bind $R/srv/db/files data"
-	inside setsid -f unshare --mount --fork perl -e "chdir '$R'; system 'mount --bind jail jail; mount --mkdir --bind srv/db/files jail/data';
-		chdir 'jail'; system 'mount -nc --move . /'; chroot '.'; \$0 = '$P'; sleep 900" &>/dev/null
-	eventually pid_of "$P"
-	eventually is_old "$P"
-	halt
-	is_gone "$P"
-	logged 'has / as a volume of its container: killed'
-}
-
-@test "nor does one whose root is closed to the machine's root, as under rootless podman" {
-	local device
-	folders
-	mkdir -p "$T"/image/{data,old}
-	mkfs.ext4 -q -O ^has_journal -d "$T/image" "$T/root" 4M
-	disk_make
-	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
-	await 'running*'
-	inside setsid -f unshare --map-root-user --mount --propagation slave sh -ec "fuse2fs $T/root $R/jail -o allow_other
-		exec unshare --mount perl -e \"chdir '$R/jail'; system 'mount -nc --rbind $R/srv data && pivot_root . old'; chdir '/'; \\\$0 = '$P'; sleep 900\"" &>/dev/null
-	eventually pid_of "$P"
-	halt
-	is_gone "$P"
-	logged 'as a volume of its container'
-	inside pkill -KILL -f "^fuse2fs $T/root"
 }
 
 @test "a source that is mounted on the same folder stays, with its user" {

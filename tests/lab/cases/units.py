@@ -92,6 +92,25 @@ def lock_paths(lab):
     a.run("touch /tmp/end")
 
 
+@case("under systemd: lockd seals a named volume, and what a sandbox has bound to a folder and to a file", bound=300)
+def seals(lab):
+    a = machine(lab).guest
+    data = "/dev/" + a.run("ls /sys/class/scsi_generic/sg1/device/block").out
+    command = a.start(f"exec holdfast lock run db -- sh -ec 'mke2fs {data}; mount -t ext4 {data} /mnt; touch /mnt/one; "
+                      "echo mounted; exec sleep 1000'", name="command")
+    command.wait_line("^mounted", within=90)
+    a.run("mkdir -p /run/volume/_data /run/folder && touch /run/file && mount --bind /mnt /run/volume/_data")
+    sandbox = a.start("exec unshare -m sh -ec 'mount --bind /mnt /run/folder; mount --bind /mnt/one /run/file; echo bound; "
+                      "exec sleep 1000'", name="sandbox")
+    sandbox.wait_line("^bound", within=60)
+    a.run(f"kill -KILL {command.pid}")
+    lab.until(lambda: a.run("holdfast lock run db -- true", check=False).status == 0, 120, "the disk to be free")
+    lab.check(sandbox.status is None, "the sandbox goes on")
+    for path in ("/run/volume/_data/row", f"/proc/{sandbox.pid}/root/run/folder/row", f"/proc/{sandbox.pid}/root/run/file"):
+        a.run(f"(echo row >{path}) 2>&1 | grep Read-only")
+    a.run("umount /run/volume/_data && ! grep holdfast-seal /proc/1/mounts /proc/$(pidof lockd)/mounts")
+
+
 @case("under systemd: lockd stands still, and watchdogd resets the machine itself", bound=200)
 def reset(lab):
     node = machine(lab)
