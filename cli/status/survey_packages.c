@@ -255,6 +255,14 @@ static void daemons_look(struct survey *survey, json_t *heres)
 				    "on NAMES: see df and df -i, and make room",
 				    "it has no room for a package");
 		}
+		if (member_is_true(here, "unreadable")) {
+			survey_part(survey, "packaged", node, "outdated", "of another version");
+			survey_find(survey, SURVEY_DEGRADED,
+				    "that package does not fail over to there",
+				    "on NAMES: install the version that has applied it; holdfast "
+				    "explain has the line",
+				    "it cannot read a package in the log");
+		}
 		if (!member_text(here, "unwritten")[0])
 			continue;
 		survey_part(survey, "packaged", node, "stuck", "%s",

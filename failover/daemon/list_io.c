@@ -446,11 +446,13 @@ void list_troubles_run(struct rpc_call *call)
 	for (const struct local *local = machine_locals(); local; local = local->next)
 		if (machine_is_unkept(local) && json_array_size(unkept) < NAMED_MAX)
 			json_array_append_new(unkept, json_string(local->name));
-	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s*, s:o*}",
-				    "outlasted", crashes_list(NAMED_MAX), "halted_services", halted,
-				    "unlinked", unlinked_make(NAMED_MAX), "restarts", restarts,
-				    "restarting", restarting, "unkept", unkept, "strays",
-				    strays_make(NAMED_MAX), "misfits", misfits_make(NAMED_MAX),
-				    "unmirrored", unmirrored_make(NAMED_MAX), "unwritten",
-				    turn_unwritten(), "full", full_find()));
+	rpc_call_ok(call,
+		    json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s*, s:o*, s:b}",
+			      "outlasted", crashes_list(NAMED_MAX), "halted_services", halted,
+			      "unlinked", unlinked_make(NAMED_MAX), "restarts", restarts,
+			      "restarting", restarting, "unkept", unkept, "strays",
+			      strays_make(NAMED_MAX), "misfits", misfits_make(NAMED_MAX),
+			      "unmirrored", unmirrored_make(NAMED_MAX), "unwritten",
+			      turn_unwritten(), "full", full_find(), "unreadable",
+			      log_has_unreadable()));
 }

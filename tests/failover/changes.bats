@@ -30,11 +30,13 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	on b mount --bind "$PWD/other" "$HOLDFAST_BIN/packaged"
 	nodes restart b packaged
 	eventually has_said 'b cannot read a package'
+	on a holdfast status >told || true
 	sed -i /failback_policy/d later.conf
 	run on b holdfast package add --replace later.conf
 	on b umount --lazy "$HOLDFAST_BIN/packaged"
 	nodes restart b packaged
 	[[ $status != 0 && $output == *'b cannot read a package in the log'* ]]
+	grep 'b: it cannot read a package in the log' told
 	runs_on a later
 }
 
