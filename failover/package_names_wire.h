@@ -102,7 +102,7 @@ const char *package_resources_pid_file(const struct resource *a, const struct re
 const char *resource_address(const struct resource *r);
 int package_addresses_same(const char *a, const char *b);
 
-/* Do two resources of one kind take the same address, volumes and mount point, and two agents the same device, instance and pid file? */
+/* Do two resources of one kind take the same address, volumes and mount point, bound in the same way, and two agents the same device, instance and pid file? */
 int package_resources_take_the_same(const struct resource *a, const struct resource *b);
 
 /* The value of a parameter, if the resource is an OCF agent with this file name, or its script of Heartbeat 1.

@@ -294,6 +294,14 @@ const char *package_resources_pid_file(const struct resource *a, const struct re
 	return pid_file_find(a, b, 1);
 }
 
+/* The rules across packages go by these options. */
+static int binds_alike(const char *a, const char *b)
+{
+	return options_bind(a) ? options_bind(b) && options_copy_inner_mounts(a) ==
+							    options_copy_inner_mounts(b)
+			       : !options_bind(b);
+}
+
 int package_resources_take_the_same(const struct resource *a, const struct resource *b)
 {
 	const struct resource_use of_a = resource_use(a), of_b = resource_use(b);
@@ -303,6 +311,7 @@ int package_resources_take_the_same(const struct resource *a, const struct resou
 	       is_same_instance(a, b) && is_same(of_a.group, of_b.group) &&
 	       is_same(of_a.volume, of_b.volume) && !pid_file_find(a, b, 0) &&
 	       !pid_file_find(b, a, 0) && is_same(package_mount_point(a), package_mount_point(b)) &&
+	       binds_alike(package_mount_options(a), package_mount_options(b)) &&
 	       is_same(package_agent_setting(a, "Filesystem", "device"),
 		       package_agent_setting(b, "Filesystem", "device"));
 }

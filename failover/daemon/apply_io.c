@@ -7,6 +7,7 @@
 #include "failover/client/device_name_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
+#include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 
 enum { TEXTS_BYTES_MAX = 256 * 1024 }; /* their share of the log */
@@ -174,7 +175,8 @@ static int running_check(struct change *change, unsigned p)
 			    "package %s: runs, and still uses %s%s", old->name, it->name,
 			    it->kind == RESOURCE_AGENT
 				    ? ", with the device, address or pid file that it had"
-				    : "")
+			    : options_bind(package_mount_options(it)) ? ", bound as it was"
+								      : "")
 		  : values_check(change, old, p);
 }
 

@@ -40,6 +40,19 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	runs_on a later
 }
 
+@test "S11: a running package keeps the options by which its mount shows others" {
+	mkdir -p source
+	package view "fs_name $PWD/source" 'fs_directory /run/view' 'fs_mount_opt "-o rbind"'
+	runs_on a view
+	for options in bind rw; do
+		sed "s/rbind/$options/" view.conf >next.conf
+		run ! on a holdfast package add --replace next.conf
+		[[ $output == *'runs, and still uses'*'stop it first'* ]]
+	done
+	sed -i s/rbind/rbind,nosuid/ view.conf
+	on a holdfast package add --replace view.conf
+}
+
 @test "S5: a package that runs without a lock gets no guarded disk" {
 	package db
 	runs_on a db
