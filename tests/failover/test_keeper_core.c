@@ -385,6 +385,10 @@ static void what_is_cut_short_is_killed_before_its_stop(void **)
 		THEN(FAILS(1), "[failing]");
 		assert_int_equal(core.items[1].is_midway, is_late);
 	}
+	running("package_type promotable\n" AGENT, 0);
+	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "promote1 [promoting]");
+	THEN(ends(1, OUTCOME_VANISHED), "[failing]");
+	assert_true(core.items[1].is_midway);
 	/* A check changes nothing. */
 	running(AGENT, 0);
 	THEN(after(60000), "check1");

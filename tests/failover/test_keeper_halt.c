@@ -236,14 +236,17 @@ static void an_agent_that_has_never_worked_blocks_only_by_its_processes(void **)
 
 static void a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all(void **)
 {
-	for (int waits_for_all = 0; waits_for_all < 2; waits_for_all++) {
-		begin(waits_for_all ? "takeover_proof all\n" DISK : DISK, 1, PROVEN_ALL);
+	for (int i = 0; i < 4; i++) {
+		const int waits_for_all = i & 1, is_guarded = i & 2;
+
+		begin(waits_for_all ? "takeover_proof all\n" DISK : DISK, is_guarded, PROVEN_ALL);
+		core.needs[0] = 0;
 		THEN(LOCK(LOCK_HELD), "start1");
 		THEN(FAILS(1), "stop1 [halting]");
 		THEN(DONE(1), "clear0");
 		THEN(DONE(0), "release");
 		THEN(LOCK(LOCK_PENDING), "");
-		THEN(after(3600000), waits_for_all ? "[blocked]" : "revoke");
+		THEN(after(3600000), is_guarded && !waits_for_all ? "revoke" : "[blocked]");
 	}
 }
 

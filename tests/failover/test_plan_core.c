@@ -160,13 +160,14 @@ static void flag_set(void)
 {
 	struct package_state *state = &world.states[slot_of(word())];
 	unsigned flag = ONE_OF(word(), "enabled", "halted", "maintained", "asked", "disabled",
-			       "copy_halted", "failures", "no_network", "no_value", "promotion");
+			       "copy_halted", "unseen", "failures", "no_network", "no_value",
+			       "promotion");
 	struct copy *copy = &state->copies[flag > 2 ? cluster_conf_node(&conf, word()) : 0];
 	uint8_t *const fields[] = { &state->is_enabled, &state->is_halted,  &state->is_maintained,
 				    &copy->is_asked,	&copy->is_disabled, &copy->is_halted,
-				    &copy->failures,	&copy->lacks,	    &copy->lacks,
-				    &copy->can_promote };
-	const uint8_t values[] = { 1, 1, 1, 1, 1, 1, 1, FAILURE_NETWORK, FAILURE_VALUE, 1 };
+				    &copy->is_unseen,	&copy->failures,    &copy->lacks,
+				    &copy->lacks,	&copy->can_promote };
+	const uint8_t values[] = { 1, 1, 1, 1, 1, 1, 1, 1, FAILURE_NETWORK, FAILURE_VALUE, 1 };
 
 	*fields[flag] = rest && is(rest, "off") ? 0 : values[flag];
 	if (fields[flag] == &copy->can_promote)

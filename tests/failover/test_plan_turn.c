@@ -60,6 +60,14 @@ static void a_rough_stop_is_told_and_bars_nothing(void **)
 	assert_true(flags->is_enabled && !copy->failures && !copy->has_leftovers);
 }
 
+static void a_pre_script_whose_stop_fails_may_have_left_something(void **)
+{
+	package.resources[0].kind = RESOURCE_PRE_SCRIPT;
+	fact->halt_failure = FAILURE_HALT;
+	report(COPY_HALTED);
+	assert_true(copy->has_leftovers && !flags->is_enabled);
+}
+
 static void a_base_does_not_cycle_under_a_blocked_dependant(void **)
 {
 	static struct package app;
@@ -763,6 +771,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(a_base_does_not_cycle_under_a_blocked_dependant, begin),
 		cmocka_unit_test_setup(a_rough_stop_is_told_and_bars_nothing, begin),
+		cmocka_unit_test_setup(a_pre_script_whose_stop_fails_may_have_left_something,
+				       begin),
 		cmocka_unit_test_setup(the_failure_matrix_holds, begin),
 		cmocka_unit_test_setup(what_an_agent_may_have_left_keeps_the_package_down, begin),
 		cmocka_unit_test_setup(leftovers_count_as_a_copy_whatever_becomes_of_the_node,
