@@ -99,9 +99,8 @@ static int seal_here(const struct mount *it, const struct footing *footing)
 	if (!footing->is_shared && propagation_set(folder, MS_SHARED))
 		return errno;
 	error = seal_propagate(folder_clone(), name, S_ISDIR(found.stx_mode));
-	/* A mount without peers goes back to its master, or becomes private. */
 	if (!footing->is_shared && setns(space, CLONE_NEWNS) == 0)
-		propagation_set(folder, MS_SLAVE);
+		propagation_set(folder, footing->is_reached ? MS_SLAVE : MS_PRIVATE);
 	return error;
 }
 

@@ -101,19 +101,20 @@ static enum role seal(const struct mount *mount, const struct footing *footing, 
 {
 	const int error = mono_before(clock_now(), until) ? mounts_seal(mount, footing) : ETIMEDOUT;
 
-	if (error == 0)
-		daemon_log(DAEMON_WARN, "%s: sealed, so that nothing is written below the mount",
-			   mount->point);
-	if (error == 0 || error == EALREADY || (error == EINVAL && footing->is_bare))
+	if (error == EALREADY || (error == EINVAL && footing->is_bare))
 		return ROLE_COPY;
 	if (error == ESTALE || error == ESRCH)
 		return ROLE_HIDDEN;
 	if (error == EINVAL && !is_machines(&mount->space))
 		return ROLE_VOLUME;
-	if (signal == SIGKILL)
+	if (error == 0)
+		daemon_log(DAEMON_WARN, "%s: sealed, so that nothing is written below the mount",
+			   mount->point);
+	else if (signal == SIGKILL)
 		daemon_log(DAEMON_WARN,
 			   "%s: cannot be sealed: %s; what is written there stays on this node",
 			   mount->point, strerror(error));
+	/* S1: the next attempt looks whether the seal has arrived. Another stop may have made the parent private meanwhile. */
 	return ROLE_DOUBTFUL;
 }
 
