@@ -7,6 +7,7 @@
  *
  * What always holds:
  *  - S5: nothing starts without the package's lock, nor before what it needs is proven.
+ *  - S7: a package with a disk that no reservation guards starts only IO_DRAIN_TIME after it has its lock.
  *  - S12: a program starts again only when all before it has passed a check since its end.
  *  - S12: an agent or a unit of a base restarts only when its dependants have stopped.
  *  - S11: a daemon that has left its control group in maintenance or a detach starts again inside it.
@@ -203,6 +204,8 @@ struct keeper_core {
 	unsigned count;
 	unsigned needs[KEEP_ITEMS]; /* enum proven */
 	int is_guarded;
+	uint32_t io_drain_ms; /* IO_DRAIN_TIME */
+	mono_t io_drained_at; /* 0: this keeper has not begun to wait for that */
 	struct keep_run run;
 	struct keep_item items[KEEP_ITEMS];
 	struct keep_order order;
@@ -229,7 +232,7 @@ static inline int keep_may_drain(const struct keeper_core *core)
 	       mono_is_never(core->order.stop_by);
 }
 
-/* Fill in `needs` and `is_guarded` next. The first event is KEEP_ORDER. */
+/* Fill in `needs`, `is_guarded` and `io_drain_ms` next. The first event is KEEP_ORDER. */
 void keep_init(struct keeper_core *core, const struct package *package);
 void keep_step(struct keeper_core *core, const struct keep_event *event, struct keep_out *out);
 mono_t keep_deadline(const struct keeper_core *core);

@@ -186,6 +186,33 @@ static int is_proven(struct keeper_core *core, unsigned item)
 	return !lacks;
 }
 
+/* Does it use a disk that no reservation guards? With takeover_proof all it may have one that it does not name. */
+static int has_open_disk(const struct keeper_core *core)
+{
+	for (unsigned i = 1; i <= core->count; i++) {
+		const struct resource_use use = resource_use(keep_resource(core, i));
+
+		if ((use.device || use.group) && core->needs[i] & PROVEN_PROCESSES)
+			return 1;
+	}
+	return core->run.is_unreserved || core->package->waits_for_all;
+}
+
+/* S7: a stop succeeds though the target still has a write that the kernel has given up. Nothing tells of that, so each
+ * start waits. On a disk that reserves, the ejection sees to it. */
+static int awaits_late_writes(struct keeper_core *core)
+{
+	for (unsigned i = 1; i <= core->count; i++)
+		if (core->items[i].is_touched)
+			return 0;
+	if (!core->io_drained_at.ns)
+		core->io_drained_at = keep_after(core, core->io_drain_ms);
+	if (!has_open_disk(core) || keep_is_due(core, core->io_drained_at))
+		return 0;
+	keep_word(core->doing, "waits for late writes to its disks (IO_DRAIN_TIME)");
+	return 1;
+}
+
 /* A frozen node keeps what runs, and restarts it. Nothing else starts or is promoted. */
 static int awaits_lease(struct keeper_core *core, unsigned item)
 {
@@ -514,7 +541,7 @@ void keep_run_on(struct keeper_core *core)
 		return;
 	}
 	run->is_attaching &= is_detached;
-	if (run->phase == COPY_STARTING && !start_on(core)) {
+	if (run->phase == COPY_STARTING && (awaits_late_writes(core) || !start_on(core))) {
 		start_time_look(core);
 		return;
 	}

@@ -156,13 +156,14 @@ static enum guard_job change_missing(const struct guard_core *core, unsigned d,
 	return sight->paths_out > 0 ? GUARD_JOB_REGISTER : GUARD_JOB_NONE;
 }
 
-/* An abort counts only for the reservation holder: LIO lets the writes of other registrants land. */
+/* An abort counts only for the reservation holder: LIO lets the writes of other registrants land.
+ * S7: an orderly release does not replace it. The target may still have a write that the holder's kernel has given up. */
 static void proof_note(const struct guard_core *core, struct guard_disk *disk,
 		       const struct guard_sight *sight)
 {
-	if (!disk->victim_holds)
+	if (!disk->victim_holds || !sight || !sight->has_aborted)
 		disk->proof = GUARD_PROOF_DRAINED;
-	else if (sight && sight->has_aborted && pr_key_node(disk->victim) == core->former)
+	else if (pr_key_node(disk->victim) == core->former)
 		disk->proof = GUARD_PROOF_ABORTED;
 }
 

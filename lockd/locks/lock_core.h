@@ -61,9 +61,9 @@
  * inherits them until one has taken the disks. Only a node that can eject them may follow it, or an operator.
  * It also names the term of their oldest key. A disk that shows only older keys may be a copy, and proves nothing (S12).
  *
- * An empty control group proves that the kernel has finished the command's writes. It proves nothing of a session
- * of the command itself (S7). So unless such a command has ended in order, its release is unsettled, and the next
- * holder drains.
+ * An empty control group proves that the kernel has finished the command's writes, or has given them up (S7). For those the
+ * next holder aborts or drains when it ejects the key that was left. The group proves nothing of a session of the command
+ * itself. So unless such a command has ended in order, its release is unsettled, and the next holder drains in any case.
  *
  * ---- The lease ----
  *

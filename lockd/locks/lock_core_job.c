@@ -386,6 +386,8 @@ void lock_job_abandon(struct lock_core *core, struct lock_job *job, struct lock_
 	if (job->is_first_key)
 		job->value.key_from = 0;
 	lock_job_done(job, out, LOCK_DONE_DROPPED, 0);
+	/* S7: it may have ejected a key, and not drained. */
+	job->is_unsettled |= job->stage == LOCK_STAGE_GUARD;
 	if (job->stage == LOCK_STAGE_GUARD)
 		lock_job_unguard(core, job, out);
 	else

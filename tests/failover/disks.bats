@@ -47,6 +47,25 @@ load disks
 	on a holdfast package move db b
 	runs_on b
 	nothing_is_lost b
+	# S7: tgtd cannot abort a write that a has given up.
+	noted '/dev/shared/db: drained'
+}
+
+@test "S7: after a failed write to a disk that is not guarded, the next node waits until that has landed" {
+	NODES_TGTD_PRELOAD=$HOLDFAST_BUILD/tests/held_write.so cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	must a apply "\"text\":$(sed '/GUARDED_DISK/d' "$NODES/cluster.conf" | jq -Rs .)"
+	sed -i 's/time.sleep(600)/raise/' writer.py
+	db_add
+	runs_on a
+	must a apply "\"text\":$(sed '/GUARDED_DISK/d; /IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME 600s' "$NODES/cluster.conf" | jq -Rs .)"
+	eventually on b grep -q 600s /var/lib/holdfast/cluster.conf
+	chmod +t "$NODES/db.shared"
+	eventually test -x "$NODES/db.shared"
+	on a ss -K dst 10.13.0.252
+	says_why() { [[ $(on b holdfast package why db) == *'waits for late writes'* ]]; }
+	eventually says_why
+	chmod -x "$NODES/db.shared"
+	story_is 'a starts,a refused'
 }
 
 @test "a package that halts while lockd is away gives up its lock" {

@@ -15,7 +15,7 @@ box_up() {
 	mkdir "$home/state"
 	echo a >"$home/state/node-name"
 	{
-		echo "CLUSTER_NAME box"
+		printf '%s\n' 'CLUSTER_NAME box' 'IO_DRAIN_TIME 0'
 		printf 'NODE_NAME %s\nHEARTBEAT_IP 10.13.1.%s\n' a 1 b 2 c 3
 	} >"$home/state/cluster.conf"
 	setpriv --pdeathsig KILL unshare --mount --net --pid --ipc --uts --fork --kill-child --mount-proc bash -ec '

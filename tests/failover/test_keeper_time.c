@@ -247,9 +247,46 @@ static void the_wait_for_an_address_is_not_the_time_of_a_call(void **)
 	THEN(after(1), "cancel1");
 }
 
+static void a_disk_without_a_reservation_waits_for_late_writes(void **)
+{
+	static const struct {
+		const char *lines;
+		int is_guarded, is_unreserved, waits;
+	} rows[] = {
+		{ DISK, 0, 0, 1 },
+		{ "vg v\n", 0, 0, 1 },
+		{ "agent_name f\nagent_type ocf:heartbeat:Filesystem\nagent_parameter device "
+		  "/dev/x\n",
+		  0, 0, 1 },
+		{ SERVICE, 1, 1, 1 },
+		{ "takeover_proof all\n" SERVICE, 1, 0, 1 },
+		{ DISK, 1, 0, 0 },
+		{ SERVICE, 0, 0, 0 },
+	};
+
+	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+		const struct keep_event won = { .kind = KEEP_LOCK,
+						.lock = LOCK_HELD,
+						.is_unreserved = rows[i].is_unreserved };
+
+		begin(rows[i].lines, rows[i].is_guarded, PROVEN_ALL);
+		package.run_ms = 1000;
+		core.io_drain_ms = 5000;
+		THEN(after(60000), "");
+		THEN(step(won), rows[i].waits ? "" : "start1");
+		if (!rows[i].waits)
+			continue;
+		THEN(after(4999), "");
+		THEN(tell(COPY_RUNNING, PROVEN_ALL), "");
+		THEN(after(1), "start1");
+		THEN(after(999), "");
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_disk_without_a_reservation_waits_for_late_writes),
 		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
 		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
 		cmocka_unit_test(an_order_to_a_keeper_that_was_away_makes_no_start_late),

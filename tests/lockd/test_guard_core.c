@@ -123,6 +123,19 @@ static void mere_registrant_is_drained(void **)
 	assert_int_equal(core.disks[0].proof, GUARD_PROOF_DRAINED);
 }
 
+static void released_key_is_aborted_or_drained(void **)
+{
+	for (int has_aborted = 0; has_aborted < 2; has_aborted++) {
+		struct guard_sight sight = ours;
+
+		taking(0);
+		assert_int_equal(shows(&theirs), GUARD_JOB_EJECT);
+		sight.has_aborted = has_aborted;
+		shows(&sight);
+		assert_int_equal(core.stage, has_aborted ? GUARD_HELD : GUARD_TAKING);
+	}
+}
+
 static void disk_stays_reserved_after_a_takeover(void **)
 {
 	taking(1);
@@ -204,6 +217,7 @@ int main(void)
 		cmocka_unit_test(only_path_never_registers_again),
 		cmocka_unit_test(other_type_is_a_loss),
 		cmocka_unit_test(mere_registrant_is_drained),
+		cmocka_unit_test(released_key_is_aborted_or_drained),
 		cmocka_unit_test(disk_stays_reserved_after_a_takeover),
 		cmocka_unit_test(ejected_machine_opens_no_disk),
 		cmocka_unit_test(old_answer_about_the_term_is_ignored),

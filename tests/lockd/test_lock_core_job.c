@@ -57,6 +57,7 @@ static void start_needs_lease_and_incarnation(void **)
 	core.now = core.lease_until;
 	lock_job_guarded(&core, job, &out, 0);
 	assert_int_equal(job->stage, LOCK_STAGE_UNGUARD);
+	assert_true(job->is_unsettled);
 	begin(LOCK_STAGE_CLAIM);
 	core.incarnation = core.first = 2;
 	lock_job_granted(&core, job, &out);
