@@ -8,6 +8,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
 #include <cmocka.h>
 
 #include "cluster/client/clusterd_client_io.h"
@@ -49,7 +52,9 @@ void spares_outdate(void)
 }
 struct local *machine_local(const char *name)
 {
-	return NULL;
+	static struct local local;
+
+	return &local;
 }
 const char *node_name(unsigned node)
 {
@@ -81,9 +86,50 @@ static void a_part_of_the_table_is_not_current(void **state)
 	assert_true(packaged.is_current && packaged.version == 9);
 }
 
+static void entries_tell(const uint8_t *entries, size_t bytes)
+{
+	static char coded[8 * PACKAGE_TEXT_MAX];
+	const json_int_t last = packaged.version + 1;
+	json_t *answer;
+
+	sodium_bin2hex(coded, sizeof coded, entries, bytes);
+	answer = json_pack("{s:{s:I, s:b}, s:I, s:I, s:s}", "facts", "version", last, "quorate", 1,
+			   "after", last - 1, "last", last, "entries", coded);
+	mirror_settle();
+	page_comes(NULL, answer, NULL);
+	json_decref(answer);
+}
+
+/* S5: the log may end after any entry of a write. Half of one file and half of another could name anything. */
+static void a_write_that_is_cut_short_leaves_a_whole_text(void **state)
+{
+	static char texts[2][3 * TABLE_VALUE_MAX];
+	static uint8_t entries[4 * PACKAGE_TEXT_MAX];
+
+	for (int i = 0; i < 2; i++) {
+		struct bytes_out out = bytes_out(entries, sizeof entries);
+		struct table_entry entry;
+		struct bytes_in in;
+
+		snprintf(texts[i], sizeof texts[i], "package_name db\nnode_name %c\n#%*d\n",
+			 'a' + i, 2 * TABLE_VALUE_MAX, i);
+		assert_true(mirror_text_out(&out, 0, texts[i], &(struct package_state){}));
+		in = bytes_in(entries, (size_t)(out.at - entries));
+		for (const uint8_t *from = entries; table_entry_in(&in, &entry); from = in.at) {
+			entries_tell(from, (size_t)(in.at - from));
+			assert_true(i == 0 || strcmp(packaged.texts[0], texts[0]) == 0 ||
+				    strcmp(packaged.texts[0], texts[1]) == 0);
+		}
+		assert_string_equal(packaged.texts[0], texts[i]);
+	}
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(a_part_of_the_table_is_not_current) };
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_part_of_the_table_is_not_current),
+		cmocka_unit_test(a_write_that_is_cut_short_leaves_a_whole_text),
+	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
