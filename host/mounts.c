@@ -392,7 +392,7 @@ static int unmount_await(pid_t child)
 	return error;
 }
 
-static int unmount(const struct mounts *mounts, const struct mount *mount)
+int mounts_unmount(const struct mounts *mounts, const struct mount *mount)
 {
 	const pid_t child = fork();
 
@@ -525,7 +525,7 @@ static int unmount_each(struct mounts *mounts, size_t from, const struct mounts_
 
 		mount->error = mount->is_kept || mono_reached(begin, until)
 				       ? ETIMEDOUT
-				       : unmount(mounts, mount);
+				       : mounts_unmount(mounts, mount);
 		if (mount->error == EBUSY && may_bar && !has_mount_below(mounts, mount)) {
 			mount->error = unmount_barred(mounts, mount, attempt->search,
 						      pause_end.ns != 0);

@@ -87,6 +87,9 @@ long mounts_id_of(int fd, int self);
  * elsewhere: a user may own a folder on it. */
 int mounts_open(const struct mount *mount, int self);
 
+/* Try once. 0, an errno, or -1 if that is late. */
+int mounts_unmount(const struct mounts *mounts, const struct mount *mount);
+
 /* Does this file of /proc tell of a descriptor on one of the mounts? `pid` is the process that it stems from. */
 int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo);
 

@@ -31,7 +31,7 @@
 enum role {
 	ROLE_COPY,     /* it may be unmounted at once */
 	ROLE_UNSEALED, /* it may once it has a seal */
-	ROLE_HIDDEN,   /* it is kept until its path leads to it */
+	ROLE_HIDDEN,   /* its path does not lead to it now, so it is left alone */
 	ROLE_DOUBTFUL, /* it is kept until SIGKILL, and nobody is signalled for it */
 	ROLE_VOLUME,
 };
@@ -96,8 +96,8 @@ static enum role role_of(const struct mounts *mounts, const struct footing *foot
 }
 
 /* Returns the role that it has afterwards. */
-static enum role seal(const struct mount *mount, const struct footing *footing, int signal,
-		      mono_t until)
+static enum role seal(const struct mounts *mounts, const struct mount *mount,
+		      const struct footing *footing, int signal, mono_t until)
 {
 	const int error = mono_before(clock_now(), until) ? mounts_seal(mount, footing) : ETIMEDOUT;
 
@@ -114,6 +114,9 @@ static enum role seal(const struct mount *mount, const struct footing *footing, 
 		daemon_log(DAEMON_WARN,
 			   "%s: cannot be sealed: %s; what is written there stays on this node",
 			   mount->point, strerror(error));
+	/* At once: after its container has got a signal, the engine might unmount this instead of the seal. */
+	if (error == 0 && is_machines(&mount->space) && mounts_unmount(mounts, mount) == 0)
+		return ROLE_HIDDEN;
 	/* S1: the next attempt looks whether the seal has arrived. Another stop may have made the parent private meanwhile. */
 	return ROLE_DOUBTFUL;
 }
@@ -149,7 +152,7 @@ void mounts_volumes_secure(struct mounts *mounts, const struct mounts_attempt *a
 		if (count && volumes[count - 1]->space.pid == mount->space.pid)
 			continue;
 		if (role == ROLE_UNSEALED)
-			role = seal(mount, &footings[i], attempt->signal, until);
+			role = seal(mounts, mount, &footings[i], attempt->signal, until);
 		if (role == ROLE_VOLUME)
 			volumes[count++] = mount;
 		mount->is_kept |= role == ROLE_HIDDEN;

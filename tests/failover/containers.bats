@@ -200,7 +200,7 @@ podman_prepare() {
 	inside mount --bind /dev/null /sys/fs/cgroup/unified/cgroup.controllers 2>/dev/null || true
 	there "mkdir -p root/usr; ln -s usr/bin usr/lib usr/lib64 root; tar -cC root . | $engine import -q - image"
 	job="$engine run --replace --name job --cgroups disabled --network none --ulimit host --log-driver none -v /usr:/usr:ro"
-	job+=" -v data:/data ${1:-image} sh -c 'echo row >>/data/rows && exec sleep 1301'"
+	job+=" -v data:/data ${1:-image} sh -c 'echo row >>/data/rows || exit; trap exit TERM; sleep 1301 & wait'"
 	there "$engine volume create -o type=none -o o=bind -o device=$R/srv/db data"
 }
 
@@ -240,7 +240,7 @@ podman_prepare() {
 	local engine job
 	disk_start
 	podman_prepare "--rootfs $R/root"
-	job=${job/exec sleep 1301/true}
+	job=${job/sleep 1301/true}
 	there "$job"
 	halt
 	start "fs_name $device" "fs_directory $R/srv/db"
