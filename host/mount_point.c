@@ -102,8 +102,28 @@ static int attributes_copy(int from, int to)
 	return fchown(to, st.st_uid, st.st_gid) || fchmod(to, st.st_mode & 07777) ? -1 : fsync(to);
 }
 
+/* 0, or -1 with errno. It goes on after an error. */
+static int entries_move(int from, int to)
+{
+	const int fd = openat(from, ".", FOLDER_FLAGS);
+	DIR *folder = fd < 0 ? NULL : fdopendir(fd);
+	const struct dirent *it;
+	int error = folder ? 0 : errno;
+
+	while (folder && (it = readdir(folder)))
+		if (strcmp(it->d_name, ".") != 0 && strcmp(it->d_name, "..") != 0 &&
+		    renameat2(from, it->d_name, to, it->d_name, RENAME_NOREPLACE))
+			error = errno;
+	if (folder)
+		closedir(folder);
+	else if (fd >= 0)
+		close(fd);
+	errno = error;
+	return error ? -1 : 0;
+}
+
 /* Put the new folder `path` in the place of `name`. */
-static int folder_replace(int parent, const char *name, const char *path)
+static int folder_replace(int parent, const char *name, const char *path, int moves_contents)
 {
 	const int old = openat(parent, name, FOLDER_FLAGS);
 	const int fd = old < 0 ? -1 : open(path, FOLDER_FLAGS);
@@ -113,8 +133,11 @@ static int folder_replace(int parent, const char *name, const char *path)
 
 	if (fresh && !is_fresh(fresh))
 		rc = -ESTALE;
-	else if (!fresh || attributes_copy(old, fd) || renameat(AT_FDCWD, path, parent, name))
+	else if (!fresh || attributes_copy(old, fd) || (moves_contents && entries_move(old, fd)) ||
+		 renameat(AT_FDCWD, path, parent, name))
 		rc = -errno;
+	if (rc && rc != -ESTALE && fresh && moves_contents)
+		entries_move(fd, old);
 	if (was_immutable)
 		immutable_set(rc ? old : fd, 1);
 	if (fresh)
@@ -126,7 +149,7 @@ static int folder_replace(int parent, const char *name, const char *path)
 	return rc;
 }
 
-int mount_point_replace(const char *point)
+int mount_point_replace(const char *point, int moves_contents)
 {
 	const char *name;
 	char path[PATH_MAX];
@@ -136,7 +159,7 @@ int mount_point_replace(const char *point)
 	if (parent < 0)
 		return -errno;
 	snprintf(path, sizeof path, "/proc/self/fd/%d/.holdfast-XXXXXX", parent);
-	rc = mkdtemp(path) ? folder_replace(parent, name, path) : -errno;
+	rc = mkdtemp(path) ? folder_replace(parent, name, path, moves_contents) : -errno;
 	if (rc)
 		rmdir(path);
 	close(parent);

@@ -15,10 +15,11 @@ int mount_point_close(int folder);
 /* Has it no entry? 1 also if that cannot be read. `folder` may be of O_PATH. */
 int mount_point_is_empty(int folder);
 
-/* Replace the folder by a new one with the same owner, mode, extended attributes and immutability. It must be empty, and no mount point
- * here. Nobody can find the users of a detached mount, so end them first. Returns 0, or -errno.
- * The path always leads to a folder; a crash may leave an empty .holdfast-XXXXXX beside it. */
-int mount_point_replace(const char *point);
+/* Replace the folder by a new one with the same owner, mode, extended attributes and immutability. It must be no mount point here.
+ * It must be empty too, unless `moves_contents`; that is only for a path on which no user has a say.
+ * Nobody can find the users of a detached mount, so end them first. Returns 0, or -errno.
+ * The path always leads to a folder; a crash may leave .holdfast-XXXXXX beside it, with what has been moved. */
+int mount_point_replace(const char *point, int moves_contents);
 
 /* A bind mount is born a peer of its source, and its copies in sandboxes as slaves of both. An unmount below it then takes
  * the mount inside the source along. Made private first, it leaves those copies behind, which hold its disk.

@@ -336,7 +336,7 @@ static void bare_close(const struct resource *resource, int folder, const char *
 		return;
 	if (!mount_point_is_empty(folder))
 		keeper_say("%s: is not empty, and the mount hides its files; move them away, for "
-			   "they can be written, and can keep a stop from freeing the disk",
+			   "they can be written while nothing is mounted",
 			   point);
 	rc = mount_point_close(folder);
 	if (rc)

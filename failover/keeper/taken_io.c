@@ -268,7 +268,7 @@ int taken_copies_detach(const struct taken *taken)
 		return 0;
 	if (taken->has_no_folder)
 		return 1;
-	rc = mount_point_replace(taken->point);
+	rc = mount_point_replace(taken->point, !file_system_is_exposed(taken->point));
 	if (rc)
 		keeper_say(
 			"%s: cannot be made anew, to detach it in other mount namespaces: %s; %s",

@@ -157,6 +157,21 @@ binds_end() {
 	P=$P-bind logged 'is not empty, and the mount hides its files'
 }
 
+@test "S11: nor a disk with a private mount inside, whose bare folder has files" {
+	folders
+	disk_make
+	there 'mkdir srv/db/store; echo old >srv/db/store/file'
+	start "fs_name $device" "fs_directory $R/srv/db" 'fs_umount_retry_count 0'
+	await 'running*'
+	there 'mkdir srv/db/in; mount --bind --make-private srv/db/in srv/db/in; mount --mkdir -t tmpfs layer srv/db/in/layer'
+	sandbox "$P"
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted none none'* && $(there 'cat srv/db/store/file; ls -A srv') == $'old\ndb\nother' ]]
+	logged 'made anew'
+	inside kill "$(pid_of "$P")"
+}
+
 @test "S11: nor one whose folder has a second path" {
 	folders
 	there 'touch srv/other/index.html; mount --bind srv inner'
