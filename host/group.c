@@ -592,6 +592,35 @@ void group_signal(const char *name, int signal)
 	free(all_signal(name, signal).pids);
 }
 
+static int runs(pid_t pid, const struct stat *program)
+{
+	char path[32];
+	struct stat found;
+
+	snprintf(path, sizeof path, "/proc/%d/exe", (int)pid);
+	return stat(path, &found) == 0 && found.st_dev == program->st_dev &&
+	       found.st_ino == program->st_ino;
+}
+
+void group_program_release(const char *name, const char *program)
+{
+	const struct members all = members_read(name, "cgroup.procs");
+	char text[CGROUP_BYTES], number[16];
+	struct stat file;
+
+	for (size_t i = 0; i < all.count && stat(program, &file) == 0; i++) {
+		if (!runs(all.pids[i], &file))
+			continue;
+		snprintf(number, sizeof number, "%d", (int)all.pids[i]);
+		/* systemd may have given it a scope. */
+		if (strstr(own_find(all.pids[i], "\n0::/", text) ?: "",
+			   name + strlen(name) - NAME_LENGTH))
+			file_write(unified, ".", "cgroup.procs", number);
+		file_write(hierarchy, ".", "cgroup.procs", number);
+	}
+	free(all.pids);
+}
+
 /* Is there somebody, all of them killed, and each thread stopped by who traces it? SIGKILL ends every stop but
  * that at the exit, and who was killed starts no other process. */
 static int all_are_held(const char *name, const struct members *killed)

@@ -250,3 +250,15 @@ podman_prepare() {
 	there "while mountpoint -q storage/volumes/data/_data; do $engine volume unmount data; done; $job"
 	[ "$(there 'wc -l <srv/db/rows')" = 2 ]
 }
+
+@test "podman's name server outlasts the package that has started it, and nothing else does" {
+	inside sh -ec 'mount -t tmpfs helpers /usr/lib/podman; cp /bin/sleep /usr/lib/podman/aardvark-dns; cp /bin/sleep /run/aardvark-dns'
+	script podman 'case $1 in' 'start) touch up; /usr/lib/podman/aardvark-dns 1311 & /run/aardvark-dns 1312 &' \
+		'until [ $(pgrep -cx aardvark-dns) = 2 ]; do sleep 0.05; done ;;' 'stop) rm -f up ;;' 'monitor) [ -e up ] || exit 7 ;;' esac
+	start 'agent_name c' "agent_type ocf:$T/podman" 'agent_parameter image app'
+	await 'running*'
+	halt
+	is_gone '/run/aardvark-dns 1312'
+	inside kill "$(pid_of '/usr/lib/podman/aardvark-dns 1311')"
+	inside umount --lazy /usr/lib/podman
+}
