@@ -185,6 +185,41 @@ static size_t table_read(const char *point, int wants_below, struct mounted stac
 	return count;
 }
 
+int mounted_row_is_seal(const struct mounted_row *row)
+{
+	return fnmatch(" - tmpfs " MOUNTED_SEAL " ro*", row->rest, 0) == 0;
+}
+
+static int is_covered(const char *id)
+{
+	FILE *file = fopen("/proc/self/mountinfo", "re");
+	struct mounted_row row = { 0 };
+	int is_found = 0;
+
+	while (!is_found && mounted_row_next(file, &row))
+		is_found = strcmp(row.words[1], id) == 0;
+	free(row.line);
+	if (file)
+		fclose(file);
+	return is_found;
+}
+
+int mounted_seal_find(char *point, size_t size)
+{
+	FILE *file = fopen("/proc/self/mountinfo", "re");
+	struct mounted_row row = { 0 };
+	int is_found = 0;
+
+	for (const char *at; !is_found && (at = mounted_row_next(file, &row));) {
+		is_found = mounted_row_is_seal(&row) && !is_covered(row.words[0]);
+		snprintf(point, size, "%s", at);
+	}
+	free(row.line);
+	if (file)
+		fclose(file);
+	return is_found;
+}
+
 int mounted_find(const char *number, char *point, size_t size)
 {
 	FILE *file = fopen("/proc/self/mountinfo", "re");

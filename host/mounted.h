@@ -29,6 +29,9 @@ enum { MOUNTED_MAX = 16 };
 
 #define MOUNTED_THAWED "was frozen, and is thawed; discard a backup that was under way"
 
+/* The source of a seal: mounts_seal.c. */
+#define MOUNTED_SEAL "holdfast-seal"
+
 /* What is mounted on this folder, as this process sees it? Returns how many; the last is the topmost. The path has no links.
  * No mounted file system is asked. */
 size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX]);
@@ -39,6 +42,9 @@ const struct mounted *mounted_visible(const char *point, const struct mounted *s
 
 /* The first folder on which this block device is mounted. Returns 0 if there is none. */
 int mounted_find(const char *number, char *point, size_t size);
+
+/* The same for a seal that nothing covers. It asks no file system. */
+int mounted_seal_find(char *point, size_t size);
 
 /* Is the source of the topmost mount there a part of another mount's source, as /dev/sdb1 is of /dev/sdb10? */
 int mounted_has_namesake(const char *point);
@@ -64,6 +70,8 @@ const char *mounted_row_next(FILE *file, struct mounted_row *row);
 
 /* The number behind a name such as " shared:" or " master:"; 0: there is none. */
 long mounted_row_field(const struct mounted_row *row, const char *name);
+
+int mounted_row_is_seal(const struct mounted_row *row);
 
 /* Decode "\040" and the like in a field of the mount table. */
 void mounted_path_decode(char *text);

@@ -122,8 +122,6 @@ int mounts_tied_is_there(const struct mount *mount, pid_t pid);
 
 /* ---- mounts_seal.c ---- */
 
-#define SEAL_SOURCE "holdfast-seal"
-
 /* Put a seal beneath it. 0, or an errno. EALREADY: the folder is immutable, and needs none. ESTALE: its path does not lead to it now.
  * EINVAL: it cannot have one, for it is stacked, or a user namespace has locked a mount beside it. */
 int mounts_seal(const struct mount *mount, const struct footing *footing);

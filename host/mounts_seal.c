@@ -19,6 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "host/mounted.h"
 #include "host/mounts_parts.h"
 #include "host/process.h"
 
@@ -42,7 +43,7 @@ static int seal_make(int is_folder)
 	const int context = fsopen("tmpfs", FSOPEN_CLOEXEC);
 	int root;
 
-	if (context < 0 || fsconfig(context, FSCONFIG_SET_STRING, "source", SEAL_SOURCE, 0) ||
+	if (context < 0 || fsconfig(context, FSCONFIG_SET_STRING, "source", MOUNTED_SEAL, 0) ||
 	    fsconfig(context, FSCONFIG_SET_STRING, "mode", "0", 0) ||
 	    fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) ||
 	    (root = fsmount(context, FSMOUNT_CLOEXEC, 0)) < 0 ||

@@ -7,7 +7,6 @@
  * whatever that is, unless it has mounts inside. So that one is tied to ours: while it is in use, the unmount fails.
  */
 #include <errno.h>
-#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,7 +59,7 @@ static void table_add(struct tables *tables, const struct space *space)
 			.master = mounted_row_field(&row, " master:"),
 			.device = crc32c(row.words[2], strlen(row.words[2])),
 			.is_fuse = strncmp(row.rest, " - fuse", 7) == 0,
-			.is_seal = fnmatch(" - tmpfs " SEAL_SOURCE " ro*", row.rest, 0) == 0,
+			.is_seal = mounted_row_is_seal(&row),
 			.root = root,
 			.point = point,
 			.space = space,

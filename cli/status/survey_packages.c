@@ -255,6 +255,16 @@ static void daemons_look(struct survey *survey, json_t *heres)
 				    "on NAMES: see df and df -i, and make room",
 				    "it has no room for a package");
 		}
+		if (member_text(here, "sealed")[0]) {
+			survey_part(survey, "volume", node, "sealed", "%s",
+				    member_text(here, "sealed"));
+			survey_find(survey, SURVEY_DEGRADED,
+				    "a container that uses it there finds no data",
+				    "on NAMES: remove the containers that have it; if it stays, "
+				    "see \"Containers and sandboxes\" in packages.md",
+				    "a stop has sealed a named volume, and its engine has not "
+				    "unmounted that");
+		}
 		if (member_is_true(here, "unreadable")) {
 			survey_part(survey, "packaged", node, "outdated", "of another version");
 			survey_find(survey, SURVEY_DEGRADED,

@@ -40,6 +40,17 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	runs_on a later
 }
 
+@test "status tells of a seal that is left, unless a mount covers it" {
+	package boxed
+	on b mount --mkdir -t tmpfs -o ro holdfast-seal /run/volume/_data
+	on a holdfast status >sealed || true
+	on b mount -t tmpfs data /run/volume/_data
+	on a holdfast status >covered || true
+	on b umount /run/volume/_data /run/volume/_data
+	grep -E 'volume +b +sealed +/run/volume/_data' sealed
+	run ! grep sealed covered
+}
+
 @test "S11: a running package keeps the options by which its mount shows others" {
 	mkdir -p source
 	package view "fs_name $PWD/source" 'fs_directory /run/view' 'fs_mount_opt "-o rbind"'

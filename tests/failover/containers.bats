@@ -247,7 +247,7 @@ podman_prepare() {
 	await 'running*'
 	run ! there "$job"
 	[[ $output == *'Read-only file system'* ]]
-	there "while mountpoint -q storage/volumes/data/_data; do $engine volume unmount data; done; $job"
+	there "until [ \$($engine volume inspect -f {{.MountCount}} data) = 0 ]; do $engine volume unmount data; done; $job"
 	[ "$(there 'wc -l <srv/db/rows')" = 2 ]
 }
 
