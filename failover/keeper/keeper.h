@@ -144,9 +144,12 @@ int program_is_away(const struct keeper *keeper, const char *path);
 /* Of options for a container: would its engine start it again, as after a boot? */
 int program_has_restart_policy(const char *options);
 
-/* S11: does this command, or this line of `systemctl show`, start a container that leaves the control group? The processes of
- * docker are its daemon's. Those of podman leave a unit, but not a service. It goes by the words, and cannot look into scripts. */
+/* S11: does this command, or this line of `systemctl show`, start a container that the control group does not hold? The
+ * processes of docker are its daemon's. Those of podman leave a unit, and `podman restart` brings them back outside a service. It goes by the words, and cannot look into scripts. */
 int program_starts_container(const char *command, int is_unit);
+
+/* S11: the program in such a line that gives its children to logind or systemd, by the words alone; NULL: none. */
+const char *program_leaves_unit(const char *command);
 
 /* Wait for a control group to close; `until` goes by awake_now(). Returns whether it has. */
 int program_await_end(const char *group, int kills, mono_t until);

@@ -166,45 +166,53 @@ int program_has_restart_policy(const char *options)
 	return at && strncmp(at + strlen("--restart="), "no", 2) != 0;
 }
 
-int program_starts_container(const char *command, int is_unit)
+static const char between[] = " \t\"';&|()";
+
+static const char *program_name(const char *word)
 {
-	static const char *const daemons[] = { "docker", "docker-compose", "nerdctl",
-					       "ctr",	 "podman-remote",  NULL };
-	static const char *const podmans[] = { "podman", "podman-compose", NULL };
-	static const char *const verbs[] = { "run", "start", "restart", "up", "play", NULL };
-	static const char between[] = " \t\"';&|()";
-	static const char *const remotes[] = {
-		"--remote", "-r", "--url", "--connection", "-c", NULL
-	};
-	static const char *const owners[] = { "--user", "--group", NULL };
-	int podman_leaves = strstr(command, " --remote ") || strstr(command, " --remote=") ||
-			    program_has_restart_policy(command) ||
-			    (is_unit && !strstr(command, "--cgroups=split") &&
-			     !strstr(command, "--cgroups split"));
+	if (strncmp(word, "path=", 5) == 0 || strncmp(word, "argv[]=", 7) == 0)
+		word = strchr(word, '=') + 1;
+	return basename(word);
+}
+
+const char *program_leaves_unit(const char *command)
+{
+	static const char *const logins[] = { "-", "-l", "--login", NULL };
 	char *rest, *word = strtok_r(strdupa(command), between, &rest);
-	int has_daemon = 0, has_podman = 0;
 
 	for (const char *before = ""; word; before = word, word = strtok_r(NULL, between, &rest)) {
-		const char *name = basename(strncmp(word, "path=", 5) == 0 ? word + 5 : word);
+		/* It may be the value of an option. */
+		if (strncmp(before, "--", 2) == 0 && before[2] && !strchr(before, '='))
+			continue;
+		if (strcmp(program_name(word), "su") == 0)
+			return "su";
+		if (strcmp(program_name(word), "systemd-run") == 0)
+			return "systemd-run";
+		if (strcmp(program_name(before), "runuser") == 0 && is_among(word, logins))
+			return "runuser -l";
+	}
+	return NULL;
+}
+
+int program_starts_container(const char *command, int is_unit)
+{
+	static const char *const engines[] = { "docker", "docker-compose", "nerdctl",	    "ctr",
+					       "podman", "podman-compose", "podman-remote", NULL };
+	static const char *const verbs[] = { "run", "start", "restart", "up", "play", NULL };
+	static const char *const owners[] = { "--user", "--group", NULL };
+	char *rest, *word = strtok_r(strdupa(command), between, &rest);
+	int has_engine = 0;
+
+	for (const char *before = ""; word; before = word, word = strtok_r(NULL, between, &rest)) {
+		const char *name = program_name(word);
 
 		if (is_unit &&
 		    (strcmp(name, "lxc-start") == 0 ||
 		     (strcmp(name, "systemd-nspawn") == 0 && !strstr(command, "--keep-unit"))))
 			return 1;
-		if (is_among(word, verbs)) {
-			if (has_daemon || (has_podman && podman_leaves))
-				return 1;
-			has_podman = 0;
-		} else if (*word == '-') {
-			podman_leaves |= has_podman &&
-					 is_among(strndupa(word, strcspn(word, "=")), remotes);
-		} else if (strstr(word, "CONTAINER_HOST=") ||
-			   strstr(word, "CONTAINER_CONNECTION=")) {
-			podman_leaves = 1;
-		} else if (!is_among(before, owners)) {
-			has_daemon |= is_among(name, daemons);
-			has_podman |= is_among(name, podmans);
-		}
+		if (has_engine && is_among(word, verbs))
+			return 1;
+		has_engine |= *word != '-' && !is_among(before, owners) && is_among(name, engines);
 	}
 	return 0;
 }

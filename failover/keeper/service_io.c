@@ -148,10 +148,8 @@ static int container_check(const char *command, struct err *err)
 {
 	if (!program_starts_container(command, 0))
 		return 0;
-	return err_set(
-		err, RC_CONFIG,
-		"use the agent ocf:heartbeat:docker, or a local podman run without --restart",
-		"its container would outlast a kill, and could then run twice");
+	return err_set(err, RC_CONFIG, "use the agent ocf:heartbeat:podman or ocf:heartbeat:docker",
+		       "its container would outlast a kill, and could then run twice");
 }
 
 static int service_validate(const struct keeper *keeper, const struct resource *resource,

@@ -135,23 +135,34 @@ static int umbrella_check(const struct keeper *keeper, const struct resource *un
 	return 0;
 }
 
-/* S11: only its ExecStop= would end that container. A node without quorum cannot wait for that, and systemd skips it after
+/* S11: only its ExecStop= would end a container, or a session. A node without quorum cannot wait for that, and systemd skips it after
  * a start that has failed halfway. */
-static int container_refuse(const char *name, struct err *err)
+static int commands_refuse(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES], *rest = shown;
 
 	if (unit_properties_show(name, "--property=ExecStartPre,ExecStart,ExecStartPost", shown,
 				 err))
 		return err->rc;
-	while (rest)
-		if (program_starts_container(strsep(&rest, "\n"), 1))
+	for (const char *line; (line = strsep(&rest, "\n"));) {
+		const char *leaver = strncmp(line, "ExecStart=", 10) == 0
+					     ? program_leaves_unit(line)
+					     : NULL;
+
+		if (leaver)
+			return err_set(err, RC_CONFIG,
+				       "use User=, or run that command as a service",
+				       "%.100s runs %s, so its processes would leave it and "
+				       "outlast a kill",
+				       name, leaver);
+		if (program_starts_container(line, 1))
 			return err_set(
 				err, RC_CONFIG,
 				"keeper.md has the safe forms, under \"Containers and guests\"",
 				"the container of %.100s would outlast a kill, and could "
 				"then run twice",
 				name);
+	}
 	return 0;
 }
 
@@ -230,7 +241,7 @@ static int part_check(const struct keeper *keeper, const char *part, const json_
 	char shown[SHOWN_BYTES];
 	struct names names;
 
-	if (mount_refuse(part, err) || container_refuse(part, err) || unit_show(part, shown, err))
+	if (mount_refuse(part, err) || commands_refuse(part, err) || unit_show(part, shown, err))
 		return err->rc;
 	if (is_boot_target(shown))
 		return target_refuse(part, err);
@@ -294,7 +305,7 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 	id = unit_names_first(&names, shown, "\nId=");
 	if (id && unit_named(keeper, id) != unit)
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
-	if (container_refuse(unit->name, err) || undo_is_needed(unit->name, err) < 0)
+	if (commands_refuse(unit->name, err) || undo_is_needed(unit->name, err) < 0)
 		return err->rc;
 	seen = json_pack("{s:b}", id ?: unit->name, 1);
 	rc = starters_check(shown, seen, err) ?: umbrella_check(keeper, unit, err) ?: parts_check(keeper, unit, seen, err);

@@ -167,10 +167,23 @@ teardown_file() {
 	is_gone 'sleep 1029'
 }
 
+@test "S11: a unit is refused whose command leaves it for a session" {
+	local command
+	for command in '/bin/su - postgres -c postgres' '/bin/sh -c "cd /; exec su app -c app"' '/sbin/runuser -l app -c app' \
+		'/usr/bin/systemd-run --scope app'; do
+		unit leaver "ExecStart=$command"
+		inside systemctl daemon-reload
+		run -1 validate 'systemd_unit leaver'
+		[[ $output == *'would leave it'*'use User='* ]]
+	done
+	unit stayer 'ExecStart=/sbin/runuser -u app -- app -l --language su' 'ExecStartPost=/bin/su app -c true'
+	validate 'systemd_unit stayer'
+}
+
 @test "S11: a container is refused that would outlast a kill" {
 	local command
 	for command in '/usr/bin/podman run --cgroups=no-conmon -d app' '/bin/sh -c "nm-online --quiet && docker compose up"' \
-		'/usr/bin/podman --url=unix:/x run --cgroups=split app' '/bin/env CONTAINER_HOST=x podman run --cgroups=split app' \
+		'/usr/bin/podman --root /srv run --cgroups=split app' \
 		'/usr/bin/systemd-nspawn -bD /srv' '/usr/bin/lxc-start -F -n x'; do
 		unit boxed "ExecStart=$command"
 		inside systemctl daemon-reload
@@ -180,13 +193,11 @@ teardown_file() {
 	unit carrier 'ExecStart=/bin/sleep 1001' '[Unit]' PropagatesStopTo=boxed.service
 	run -1 validate 'systemd_unit carrier'
 	[[ $output == *'container of boxed.service'* ]]
-	unit split 'ExecStart=/usr/bin/podman run --cgroups=split app'
 	unit composed Type=oneshot RemainAfterExit=yes 'ExecStartPre=/usr/bin/docker compose up -d' 'ExecStop=/usr/bin/docker compose down'
-	validate 'systemd_unit split' 'service_name s' 'service_cmd "podman run --restart=no app"' \
-		'service_name t' 'service_cmd "docker wait app"' 'service_name u' 'service_cmd "runner --user docker run"'
+	validate 'service_name t' 'service_cmd "docker wait app"' 'service_name u' 'service_cmd "runner --user docker run"'
 	run -1 validate 'agent_name a' 'agent_type ocf:heartbeat:docker' 'agent_parameter run_opts --restart=always'
 	[[ $output == *'use agent_restart'* ]]
-	run -1 validate 'service_name s' 'service_cmd "podman run --restart always app"'
+	run -1 validate 'service_name s' 'service_cmd "podman run --replace app"'
 	run -1 validate 'systemd_unit composed'
 	[[ $output == *'would outlast a kill'* ]]
 	run -1 validate 'service_name s' 'service_cmd "set -u;(docker run app)"'
