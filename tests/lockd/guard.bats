@@ -177,7 +177,9 @@ teardown() { guard_teardown; }
 	eventually keys_are 1 "$(cat c.key)"
 	eventually keys_are 2 "$(cat c.key)"
 	releases c
-	started b
+	eventually logged b "ejected key $(cat c.key)"
+	# S7: it drains again, though c has ended in order.
+	[ ! -e b.key ]
 }
 
 @test "the holder ejects a key that comes late" {
