@@ -29,6 +29,8 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	proven a b data reservation
 	writes a
 	logged b "reset by its watchdog"
+	sees_a() { [[ $(on b holdfast status) == *'waits for a, which writes to the lock disk'* ]]; }
+	eventually sees_a
 	nodes heal a b
 	members a b
 	writes a
