@@ -198,6 +198,7 @@ static void slot_take(unsigned p)
 {
 	const int left = mirror_leftovers(&packaged.world.states[p]);
 	const int detached = mirror_detached(&packaged.world.states[p]);
+	const int is_new = !packaged.texts[p];
 	char text[PACKAGE_TEXT_MAX];
 	struct package *package;
 	struct err err;
@@ -219,8 +220,13 @@ static void slot_take(unsigned p)
 		return;
 	package = allocated(malloc(sizeof *package));
 	if (package_read(package, "the log", text, strlen(text), &err) == 0) {
+		struct local *local = machine_local(package->name);
+
 		packaged.world.packages[p] = package;
-		machine_local(package->name)->was_sound = 0;
+		local->was_sound = 0;
+		/* It would tell how a removed package of this name has ended. */
+		if (is_new && !local->has_keeper)
+			local->report.text[0] = '\0';
 		return;
 	}
 	free(package);

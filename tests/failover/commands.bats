@@ -55,6 +55,16 @@ starts() { wc -l <"$NODES/starts"; }
 
 has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 
+@test "a new package does not inherit how a removed one of its name has ended" {
+	run ! package add heir -- false
+	eventually is heir .settled
+	package remove --yes heir
+	package add heir -- sleep 3611
+	run package show heir
+	drop heir
+	[[ $output != *'exit status'* ]]
+}
+
 @test "S5: one line waives no proof for an agent that it may not mean" {
 	run ! package add two --agent ocf:heartbeat:Dummy --set agent_disks_only=yes --agent ocf:heartbeat:IPaddr2,ip=10.13.2.78
 	[[ $output == *'which of the agents'* ]]
