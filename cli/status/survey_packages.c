@@ -61,8 +61,8 @@ static void copy_look(struct survey *survey, const json_t *package, const json_t
 
 		snprintf(cause, sizeof cause, "it has failed on %s (%s)", node,
 			 *failure ? failure : "see holdfast explain");
-		snprintf(command, sizeof command, "mend the cause, then: cmmodpkg -e -n %s", node);
-		tell(survey, package, cause, "it does not return there", command);
+		tell(survey, package, cause, "it does not return there",
+		     "mend the cause, then: holdfast package start");
 	}
 }
 

@@ -268,7 +268,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package add frail --set "external_script=$PWD/script" -- cat "$PWD/end"
 	echo >end
 	eventually runs frail b
-	says 1 'cmmodpkg -e -n a frail' on a holdfast status
+	says 1 'then: holdfast package start frail' on a holdfast status
 	eventually says 0 'in short: package frail runs on b, .* after it was lost on a' on a holdfast explain
 	on a cmmodpkg -e -n a frail
 	package move frail a
