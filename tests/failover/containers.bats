@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # containers.bats - containers and sandboxes that have a part of a package's disk. After the stop none may write below that mount.
-# shellcheck disable=SC2016
+# shellcheck disable=SC2016,SC2154
 
 bats_require_minimum_version 1.5.0
 load keeper
@@ -14,7 +14,7 @@ teardown_file() { box_down; }
 disk_start() {
 	folders
 	disk_make
-	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4' "$@"
+	start "fs_name $device" "fs_directory $R/srv/db" 'fs_type ext4'
 	await 'running*'
 }
 
@@ -254,7 +254,7 @@ podman_prepare() {
 @test "podman's name server outlasts the package that has started it, and nothing else does" {
 	inside sh -ec 'mount -t tmpfs helpers /usr/lib/podman; cp /bin/sleep /usr/lib/podman/aardvark-dns; cp /bin/sleep /run/aardvark-dns'
 	script podman 'case $1 in' 'start) touch up; /usr/lib/podman/aardvark-dns 1311 & /run/aardvark-dns 1312 &' \
-		'until [ $(pgrep -cx aardvark-dns) = 2 ]; do sleep 0.05; done ;;' 'stop) rm -f up ;;' 'monitor) [ -e up ] || exit 7 ;;' esac
+		'until [ $(pgrep -cx aardvark-dns) = 2 ]; do sleep 0.05; done ;;' 'stop) rm -f up ;;' 'monitor) [ -e up ] || exit 7 ;;' 'esac'
 	start 'agent_name c' "agent_type ocf:$T/podman" 'agent_parameter image app'
 	await 'running*'
 	halt

@@ -62,8 +62,8 @@ load disks
 	chmod +t "$NODES/db.shared"
 	eventually test -x "$NODES/db.shared"
 	on a ss -K dst 10.13.0.252
-	says_why() { [[ $(on b holdfast package why db) == *'waits for late writes'* ]]; }
-	eventually says_why
+	awaits_writes() { [[ $(on b holdfast package why db) == *'waits for late writes'* ]]; }
+	eventually awaits_writes
 	chmod -x "$NODES/db.shared"
 	story_is 'a starts,a refused'
 }
