@@ -170,26 +170,25 @@ static const char between[] = " \t\"';&|()";
 
 static const char *program_name(const char *word)
 {
-	if (strncmp(word, "path=", 5) == 0 || strncmp(word, "argv[]=", 7) == 0)
-		word = strchr(word, '=') + 1;
-	return basename(word);
+	return basename(strncmp(word, "path=", 5) == 0 ? word + 5 : word);
 }
 
 const char *program_leaves_unit(const char *command)
 {
-	static const char *const logins[] = { "-", "-l", "--login", NULL };
 	char *rest, *word = strtok_r(strdupa(command), between, &rest);
 
 	for (const char *before = ""; word; before = word, word = strtok_r(NULL, between, &rest)) {
 		/* It may be the value of an option. */
-		if (strncmp(before, "--", 2) == 0 && before[2] && !strchr(before, '='))
+		if (strncmp(before, "--", 2) == 0 && before[2] && !strchr(before, '=') &&
+		    !strchr(word, '/'))
 			continue;
 		if (strcmp(program_name(word), "su") == 0)
 			return "su";
 		if (strcmp(program_name(word), "systemd-run") == 0)
 			return "systemd-run";
-		if (strcmp(program_name(before), "runuser") == 0 && is_among(word, logins))
-			return "runuser -l";
+		if (strcmp(program_name(word), "runuser") == 0 && !strstr(command, " -u") &&
+		    !strstr(command, " --user"))
+			return "runuser without -u";
 	}
 	return NULL;
 }

@@ -169,8 +169,8 @@ teardown_file() {
 
 @test "S11: a unit is refused whose command leaves it for a session" {
 	local command
-	for command in '/bin/su - postgres -c postgres' '/bin/sh -c "cd /; exec su app -c app"' '/sbin/runuser -l app -c app' \
-		'/usr/bin/systemd-run --scope app'; do
+	for command in '/bin/su - postgres -c postgres' '/bin/sh -c "cd /; exec su app -c app"' '/sbin/runuser app -lc app' \
+		'/sbin/start-stop-daemon --start --exec /bin/su' '/usr/bin/systemd-run --scope app'; do
 		unit leaver "ExecStart=$command"
 		inside systemctl daemon-reload
 		run -1 validate 'systemd_unit leaver'
