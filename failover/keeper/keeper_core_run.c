@@ -186,13 +186,16 @@ static int is_proven(struct keeper_core *core, unsigned item)
 	return !lacks;
 }
 
-/* Does it use a disk that no reservation guards? With takeover_proof all it may have one that it does not name. */
+/* Does it use a disk that no reservation guards? An agent such as ZFS may, and so may whatever needs takeover_proof all. */
 static int has_open_disk(const struct keeper_core *core)
 {
 	for (unsigned i = 1; i <= core->count; i++) {
-		const struct resource_use use = resource_use(keep_resource(core, i));
+		const struct resource *it = keep_resource(core, i);
+		const struct resource_use use = resource_use(it);
+		const int is_unknown = it->kind == RESOURCE_AGENT && !use.address &&
+				       resource_reach(it) == REACH_BEYOND_DISKS;
 
-		if ((use.device || use.group) && core->needs[i] & PROVEN_PROCESSES)
+		if ((use.device || use.group || is_unknown) && core->needs[i] & PROVEN_PROCESSES)
 			return 1;
 	}
 	return core->run.is_unreserved || core->package->waits_for_all;

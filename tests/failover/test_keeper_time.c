@@ -258,6 +258,9 @@ static void a_disk_without_a_reservation_waits_for_late_writes(void **)
 		{ "agent_name f\nagent_type ocf:heartbeat:Filesystem\nagent_parameter device "
 		  "/dev/x\n",
 		  0, 0, 1 },
+		{ AGENT, 0, 0, 1 },
+		{ "agent_name i\nagent_type ocf:heartbeat:IPaddr2\nagent_parameter ip 192.0.2.1\n",
+		  0, 0, 0 },
 		{ SERVICE, 1, 1, 1 },
 		{ "takeover_proof all\n" SERVICE, 1, 0, 1 },
 		{ DISK, 1, 0, 0 },

@@ -134,6 +134,11 @@ static void released_key_is_aborted_or_drained(void **)
 		shows(&sight);
 		assert_int_equal(core.stage, has_aborted ? GUARD_HELD : GUARD_TAKING);
 	}
+	/* S1: the ejection may have worked, though it was not read back. */
+	taking(0);
+	assert_int_equal(shows(&theirs), GUARD_JOB_EJECT);
+	shows(NULL);
+	assert_int_equal(core.disks[0].proof, GUARD_PROOF_DRAINED);
 }
 
 static void disk_stays_reserved_after_a_takeover(void **)
