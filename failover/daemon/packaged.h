@@ -427,6 +427,12 @@ void drop_ins_settle(void);
 /* Must its start wait? Until systemd has reloaded, its units could pull in those of other packages. */
 int drop_ins_delay(const struct package *package);
 
+/* ---- bare_io.c ---- */
+
+/* The package in this slot is new, or has changed. */
+void bares_outdate(unsigned p);
+void bares_settle(void);
+
 /* ---- log_read_io.c ---- */
 
 void log_read_run(struct rpc_call *call, unsigned p);

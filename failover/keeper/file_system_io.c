@@ -322,29 +322,6 @@ static int device_prepare(const struct keeper *keeper, const struct resource *re
 		       : source_identity_check(keeper, name, source, err);
 }
 
-/* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */
-static void bare_close(const struct resource *resource, int folder, const char *point,
-		       const char *source)
-{
-	struct stat bare, found;
-	int rc;
-
-	/* A folder that is bound to itself would stay closed. */
-	if (package_mount_is_in_memory(resource) ||
-	    (fstat(folder, &bare) == 0 && stat(source, &found) == 0 &&
-	     bare.st_dev == found.st_dev && bare.st_ino == found.st_ino))
-		return;
-	if (!mount_point_is_empty(folder))
-		keeper_say("%s: is not empty, and the mount hides its files; move them away, for "
-			   "they can be written while nothing is mounted",
-			   point);
-	rc = mount_point_close(folder);
-	if (rc)
-		keeper_say("%s: cannot be made immutable: %s; what is written there while nothing "
-			   "is mounted stays on this node",
-			   point, strerror(-rc));
-}
-
 /* Returns 0 if the folder has no name any more. */
 static int point_find(const char *handle, char point[PATH_MAX])
 {

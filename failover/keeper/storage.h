@@ -94,6 +94,14 @@ resource_call file_system_agent_stop_prepare;
 /* Does the kernel show the device that was taken for the agent, mounted on top at its directory? */
 int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource);
 
+/* ---- bare_io.c ---- */
+
+/* Just before the mount of `source`: make its folder, which may be of O_PATH, immutable. The log tells of a failure. */
+void bare_close(const struct resource *resource, int folder, const char *point, const char *source);
+
+/* The same ahead of the first start, for the empty folders of its disks. Those that are missing are made. */
+int bares_close(const struct package *package, struct err *err);
+
 /* ---- cache_io.c. These calls may wait for a disk. ---- */
 
 /* Before anything of the package runs: take even those pages of its guarded disks away that a reader holds.

@@ -44,6 +44,9 @@ int is_due(mono_t when)
 {
 	return 1;
 }
+void bares_outdate(unsigned p)
+{
+}
 void drop_ins_outdate(void)
 {
 }
