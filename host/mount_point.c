@@ -15,12 +15,14 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 /* After sys/mount.h, with which it would clash. */
 #include <linux/fs.h>
 
+#include "host/mounted.h"
 #include "host/trust.h"
 
 enum { FOLDER_FLAGS = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
@@ -122,31 +124,138 @@ static int entries_move(int from, int to)
 	return error ? -1 : 0;
 }
 
-/* Put the new folder `path` in the place of `name`. */
+int mount_point_seal_make(int has_file)
+{
+	const int context = fsopen("tmpfs", FSOPEN_CLOEXEC);
+	int root = -1;
+
+	if (context < 0)
+		return -1;
+	if (fsconfig(context, FSCONFIG_SET_STRING, "source", MOUNTED_SEAL, 0) == 0 &&
+	    fsconfig(context, FSCONFIG_SET_STRING, "mode", "0", 0) == 0 &&
+	    fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
+		root = fsmount(context, FSMOUNT_CLOEXEC, 0);
+	if (root >= 0 && ((has_file && mknodat(root, "file", S_IFREG, 0)) ||
+			  fsconfig(context, FSCONFIG_SET_FLAG, "ro", NULL, 0) ||
+			  fsconfig(context, FSCONFIG_CMD_RECONFIGURE, NULL, NULL, 0))) {
+		close(root);
+		root = -1;
+	}
+	close(context);
+	return root;
+}
+
+/* The child of mount_point_replace() ends soon, so these functions close nothing. */
+
+/* Returns the seal, or -1. */
+static int seal_put(int folder)
+{
+	const int seal = mount_point_seal_make(0);
+
+	return seal < 0 || move_mount(seal, "", folder, "",
+				      MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH)
+		       ? -1
+		       : seal;
+}
+
+static void seal_take(int seal)
+{
+	char path[32];
+
+	snprintf(path, sizeof path, "/proc/self/fd/%d", seal);
+	umount2(path, MNT_DETACH);
+}
+
+struct replacement {
+	int parent, old, fresh;
+	const char *name, *fresh_name; /* in the parent */
+	int moves_contents;
+};
+
+/* 0, or an errno. */
+static int folders_swap(const struct replacement *it)
+{
+	const int was_immutable = immutable_set(it->old, 0) == 1;
+	int error = 0;
+
+	if ((it->moves_contents && entries_move(it->old, it->fresh)) ||
+	    renameat(it->parent, it->fresh_name, it->parent, it->name))
+		error = errno;
+	if (error && it->moves_contents)
+		entries_move(it->fresh, it->old);
+	if (was_immutable)
+		immutable_set(error ? it->old : it->fresh, 1);
+	return error;
+}
+
+/* No immutable folder can be renamed, so seals cover both meanwhile (S11). Nor can a mount point of the caller's namespace,
+ * so the swap is made in one that lacks the seals. It detaches that of the old folder. */
+static int folders_swap_sealed(const struct replacement *it)
+{
+	const int home = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+	int away, old_seal, fresh_seal, error;
+
+	if (home < 0 || unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
+	    (away = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC)) < 0 ||
+	    setns(home, CLONE_NEWNS))
+		return folders_swap(it);
+	/* Without a seal it goes on: the hidden copy would cost the node. */
+	old_seal = seal_put(it->old);
+	fresh_seal = seal_put(it->fresh);
+	error = setns(away, CLONE_NEWNS) ? errno : folders_swap(it);
+	if (setns(home, CLONE_NEWNS))
+		return errno;
+	if (error && old_seal >= 0)
+		seal_take(old_seal);
+	if (fresh_seal >= 0)
+		seal_take(fresh_seal);
+	return error;
+}
+
+/* Put the new folder `path` in the place of `name`. 0, or an errno. */
 static int folder_replace(int parent, const char *name, const char *path, int moves_contents)
 {
-	const int old = openat(parent, name, FOLDER_FLAGS);
-	const int fd = old < 0 ? -1 : open(path, FOLDER_FLAGS);
-	DIR *fresh = fd < 0 ? NULL : fdopendir(fd);
-	const int was_immutable = fresh && immutable_set(old, 0) == 1;
-	int rc = 0;
+	const struct replacement it = { .parent = parent,
+					.old = openat(parent, name, FOLDER_FLAGS),
+					.fresh = open(path, FOLDER_FLAGS),
+					.name = name,
+					.fresh_name = strrchr(path, '/') + 1,
+					.moves_contents = moves_contents };
+	DIR *fresh = it.old < 0 || it.fresh < 0 ? NULL : fdopendir(it.fresh);
+	int flags = 0;
 
 	if (fresh && !is_fresh(fresh))
-		rc = -ESTALE;
-	else if (!fresh || attributes_copy(old, fd) || (moves_contents && entries_move(old, fd)) ||
-		 renameat(AT_FDCWD, path, parent, name))
-		rc = -errno;
-	if (rc && rc != -ESTALE && fresh && moves_contents)
-		entries_move(fd, old);
-	if (was_immutable)
-		immutable_set(rc ? old : fd, 1);
-	if (fresh)
-		closedir(fresh);
-	else if (fd >= 0)
-		close(fd);
-	if (old >= 0)
-		close(old);
-	return rc;
+		return ESTALE;
+	if (!fresh || attributes_copy(it.old, it.fresh))
+		return errno;
+	ioctl(it.old, FS_IOC_GETFLAGS, &flags);
+	return flags & FS_IMMUTABLE_FL ? folders_swap_sealed(&it) : folders_swap(&it);
+}
+
+/* In a child, which may change its namespace. */
+static int folder_replace_apart(int parent, const char *name, const char *path, int moves_contents)
+{
+	const pid_t child = fork();
+	int status;
+
+	if (child == 0)
+		_exit(folder_replace(parent, name, path, moves_contents));
+	if (child < 0 || waitpid(child, &status, 0) < 0)
+		return -errno;
+	return WIFEXITED(status) ? -WEXITSTATUS(status) : -EINTR;
+}
+
+void mount_point_mend(const char *point)
+{
+	int folder;
+
+	if (!mounted_has_seal(point) || umount2(point, MNT_DETACH | UMOUNT_NOFOLLOW))
+		return;
+	folder = open(point, FOLDER_FLAGS);
+	if (folder < 0)
+		return;
+	immutable_set(folder, 1);
+	close(folder);
 }
 
 int mount_point_replace(const char *point, int moves_contents)
@@ -159,7 +268,9 @@ int mount_point_replace(const char *point, int moves_contents)
 	if (parent < 0)
 		return -errno;
 	snprintf(path, sizeof path, "/proc/self/fd/%d/.holdfast-XXXXXX", parent);
-	rc = mkdtemp(path) ? folder_replace(parent, name, path, moves_contents) : -errno;
+	rc = mkdtemp(path) ? folder_replace_apart(parent, name, path, moves_contents) : -errno;
+	if (rc == -EINTR)
+		mount_point_mend(point);
 	if (rc)
 		rmdir(path);
 	close(parent);

@@ -18,8 +18,16 @@ int mount_point_is_empty(int folder);
 /* Replace the folder by a new one with the same owner, mode, extended attributes and immutability. It must be no mount point here.
  * It must be empty too, unless `moves_contents`; that is only for a path on which no user has a say.
  * Nobody can find the users of a detached mount, so end them first. Returns 0, or -errno.
- * The path always leads to a folder; a crash may leave .holdfast-XXXXXX beside it, with what has been moved. */
+ * The path always leads to a folder, and one that was immutable takes no writes meanwhile. A crash or a kill may leave
+ * .holdfast-XXXXXX beside it, with what has been moved; a kill also a seal on each. */
 int mount_point_replace(const char *point, int moves_contents);
+
+/* Take such a seal off the point, and make that immutable again. */
+void mount_point_mend(const char *point);
+
+/* A seal: an empty tmpfs that takes no writes, not attached yet. With `has_file` it has the empty "file".
+ * Returns its descriptor, or -1. */
+int mount_point_seal_make(int has_file);
 
 /* A bind mount is born a peer of its source, and its copies in sandboxes as slaves of both. An unmount below it then takes
  * the mount inside the source along. Made private first, it leaves those copies behind, which hold its disk.

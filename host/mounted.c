@@ -190,34 +190,58 @@ int mounted_row_is_seal(const struct mounted_row *row)
 	return fnmatch(" - tmpfs " MOUNTED_SEAL " ro*", row->rest, 0) == 0;
 }
 
-static int is_covered(const char *id)
-{
-	FILE *file = fopen("/proc/self/mountinfo", "re");
-	struct mounted_row row = { 0 };
-	int is_found = 0;
-
-	while (!is_found && mounted_row_next(file, &row))
-		is_found = strcmp(row.words[1], id) == 0;
-	free(row.line);
-	if (file)
-		fclose(file);
-	return is_found;
-}
-
-int mounted_seal_find(char *point, size_t size)
+/* The first mount for which `is_meant` holds. */
+static int row_find(int (*is_meant)(const struct mounted_row *row, const char *word),
+		    const char *word, char *point, size_t size)
 {
 	FILE *file = fopen("/proc/self/mountinfo", "re");
 	struct mounted_row row = { 0 };
 	int is_found = 0;
 
 	for (const char *at; !is_found && (at = mounted_row_next(file, &row));) {
-		is_found = mounted_row_is_seal(&row) && !is_covered(row.words[0]);
+		is_found = is_meant(&row, word);
 		snprintf(point, size, "%s", at);
 	}
 	free(row.line);
 	if (file)
 		fclose(file);
 	return is_found;
+}
+
+static int stands_on(const struct mounted_row *row, const char *id)
+{
+	return strcmp(row->words[1], id) == 0;
+}
+
+static int is_open_seal(const struct mounted_row *row, const char *point)
+{
+	return mounted_row_is_seal(row) && (!point || strcmp(row->words[4], point) == 0) &&
+	       !row_find(stands_on, row->words[0], NULL, 0);
+}
+
+int mounted_seal_find(char *point, size_t size)
+{
+	return row_find(is_open_seal, NULL, point, size);
+}
+
+int mounted_has_seal(const char *point)
+{
+	return row_find(is_open_seal, point, NULL, 0);
+}
+
+int mounted_is_named_volume(const char *point)
+{
+	return strcmp(strrchr(point, '/') ?: "", "/_data") == 0;
+}
+
+static int is_volume_of(const struct mounted_row *row, const char *number)
+{
+	return strcmp(row->words[2], number) == 0 && mounted_is_named_volume(row->words[4]);
+}
+
+int mounted_has_named_volume(const char *number)
+{
+	return row_find(is_volume_of, number, NULL, 0);
 }
 
 int mounted_find(const char *number, char *point, size_t size)

@@ -29,7 +29,7 @@ enum { MOUNTED_MAX = 16 };
 
 #define MOUNTED_THAWED "was frozen, and is thawed; discard a backup that was under way"
 
-/* The source of a seal: mounts_seal.c. */
+/* The source of a seal: mount_point.h. */
 #define MOUNTED_SEAL "holdfast-seal"
 
 /* What is mounted on this folder, as this process sees it? Returns how many; the last is the topmost. The path has no links.
@@ -45,6 +45,13 @@ int mounted_find(const char *number, char *point, size_t size);
 
 /* The same for a seal that nothing covers. It asks no file system. */
 int mounted_seal_find(char *point, size_t size);
+int mounted_has_seal(const char *point);
+
+/* Is it the folder of a named volume, as podman, docker and nerdctl call that? */
+int mounted_is_named_volume(const char *point);
+
+/* Is a part of the file system that shows this number mounted on one? */
+int mounted_has_named_volume(const char *number);
 
 /* Is the source of the topmost mount there a part of another mount's source, as /dev/sdb1 is of /dev/sdb10? */
 int mounted_has_namesake(const char *point);

@@ -19,7 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "host/mounted.h"
+#include "host/mount_point.h"
 #include "host/mounts_parts.h"
 #include "host/process.h"
 
@@ -40,17 +40,9 @@ static int attach(int tree, int folder, const char *name)
 /* Older kernels clone only what is attached, and mount only on that. So this needs a namespace of its own. */
 static int seal_make(int is_folder)
 {
-	const int context = fsopen("tmpfs", FSOPEN_CLOEXEC);
-	int root;
+	const int root = mount_point_seal_make(!is_folder);
 
-	if (context < 0 || fsconfig(context, FSCONFIG_SET_STRING, "source", MOUNTED_SEAL, 0) ||
-	    fsconfig(context, FSCONFIG_SET_STRING, "mode", "0", 0) ||
-	    fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) ||
-	    (root = fsmount(context, FSMOUNT_CLOEXEC, 0)) < 0 ||
-	    (!is_folder && mknodat(root, "file", S_IFREG, 0)) ||
-	    fsconfig(context, FSCONFIG_SET_FLAG, "ro", NULL, 0) ||
-	    fsconfig(context, FSCONFIG_CMD_RECONFIGURE, NULL, NULL, 0) ||
-	    attach(root, AT_FDCWD, "/"))
+	if (root < 0 || attach(root, AT_FDCWD, "/"))
 		return -1;
 	return open_tree(root, is_folder ? "." : "file", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
 }

@@ -9,7 +9,8 @@
  *
  * - if it is the root there, or stands on a file system of that namespace's own;
  * - or if that has another root than the machine, unless the mount follows one of the machine by propagation,
- *   or stands on the bare mount point.
+ *   or stands on the bare mount point;
+ * - or if it needs a seal, and none would do: it has a mount inside, or cannot have one.
  *
  * A seal (mounts_seal.c) kills nobody. It takes the place
  *
@@ -26,6 +27,7 @@
 
 #include "host/clock.h"
 #include "host/daemon.h"
+#include "host/mounted.h"
 #include "host/mounts_parts.h"
 
 enum role {
@@ -60,10 +62,14 @@ static int follows(const struct mounts *mounts, const struct footing *footings, 
 	return footings[index].is_reached && has_twin(mounts, footings, index);
 }
 
-/* As podman, docker and nerdctl name its folder. */
-static int is_named_volume(const char *point)
+/* Those are unmounted first, and no seal can stay on what is to go. */
+static int has_mount_inside(const struct mounts *mounts, const struct footing *footings,
+			    size_t index)
 {
-	return strcmp(strrchr(point, '/'), "/_data") == 0;
+	for (size_t i = 0; i < mounts->count; i++)
+		if (footings[i].parent == mounts->all[index].id && !footings[i].is_stacked)
+			return 1;
+	return 0;
 }
 
 static enum role role_of(const struct mounts *mounts, const struct footing *footings, size_t index)
@@ -75,7 +81,7 @@ static enum role role_of(const struct mounts *mounts, const struct footing *foot
 	if (mount->parent || mounts_get(mounts, footing->parent) || footing->is_sealed)
 		return ROLE_COPY;
 	if (is_machines(&mount->space))
-		return is_named_volume(mount->point) && !footing->is_bare &&
+		return mounted_is_named_volume(mount->point) && !footing->is_bare &&
 				       (mount->space.pid == 1 || !follows(mounts, footings, index))
 			       ? ROLE_UNSEALED
 			       : ROLE_COPY;
@@ -90,9 +96,10 @@ static enum role role_of(const struct mounts *mounts, const struct footing *foot
 	if (footing->has_other_root && !footing->is_bare)
 		return ROLE_VOLUME;
 	/* The seal of a peer would reach the machine. */
-	if (footing->is_shared || !footing->has_other_root)
-		return has_twin(mounts, footings, index) ? ROLE_COPY : ROLE_UNSEALED;
-	return ROLE_UNSEALED;
+	if ((footing->is_shared || !footing->has_other_root) && has_twin(mounts, footings, index))
+		return ROLE_COPY;
+	return !footing->is_bare && has_mount_inside(mounts, footings, index) ? ROLE_VOLUME
+									      : ROLE_UNSEALED;
 }
 
 /* Returns the role that it has afterwards. */

@@ -471,6 +471,7 @@ static int all_end(const struct keeper *keeper, const struct resource *resource,
 	const int may_hide_copies = !taken->number[0] &&
 				    is_isolated(keeper, resource, taken->point);
 
+	mount_point_mend(taken->point);
 	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err))
 		return err->rc;
 	if (may_hide_copies)
@@ -681,6 +682,9 @@ int file_system_agent_stop_prepare(const struct keeper *keeper, const struct res
 		point = taken.number[0] ? taken.point : NULL;
 	else
 		point = resource_use(resource).device ? realpath(directory, path) : NULL;
+	/* S11: the agent would unmount that without a seal. */
+	if (taken.point && taken.number[0] && mounted_has_named_volume(taken_number_shown(&taken)))
+		return file_system_agent_end(keeper, resource, err);
 	if (!point || !mounted_has_namesake(point))
 		return 0;
 	keeper_say("%s: is unmounted before the agent's stop, which could take another device for "

@@ -88,7 +88,7 @@ resource_call file_system_fuse_end;
 resource_call file_system_agent_check;
 
 /* The agent of resource-agents 4.12 stops vg-data2 with vg-data, and kills its users. With a bind mount it kills those of the source.
- * Then this unmounts for it. If that fails, the agent must not be asked. */
+ * And it leaves no seal on a named volume. Then this unmounts for it. If that fails, the agent must not be asked. */
 resource_call file_system_agent_stop_prepare;
 
 /* Does the kernel show the device that was taken for the agent, mounted on top at its directory? */

@@ -156,6 +156,14 @@ propagation_of() { inside awk -v point="$2" '$5 == point { print $7 }' "/proc/$(
 	[ "$(<"$T/told")" = 'Read-only file system' ]
 }
 
+@test "S11: a sandbox ends that has bound one part of the disk inside another" {
+	disk_start
+	there 'mkdir -p srv/db/app/files srv/db/files'
+	writer 4 "$R/inner/files/rows" 'mount --bind srv/db/app inner; mount --bind srv/db/files inner/files; cd inner; trap "" TERM' unshare --mount
+	halt
+	rows_are_stored 4 files/rows
+}
+
 @test "S11: a busy one is sealed once; so is one under a cover; one that cannot be sealed ends with its sandbox" {
 	disk_start
 	user 1211 'mount --bind srv/db inner' unshare --mount
@@ -201,7 +209,7 @@ podman_prepare() {
 	there "mkdir -p root/usr; ln -s usr/bin usr/lib usr/lib64 root; tar -cC root . | $engine import -q - image"
 	job="$engine run --replace --name job --cgroups disabled --network none --ulimit host --log-driver none -v /usr:/usr:ro"
 	job+=" -v data:/data ${1:-image} sh -c 'echo row >>/data/rows || exit; trap exit TERM; sleep 1301 & wait'"
-	there "$engine volume create -o type=none -o o=bind -o device=$R/srv/db data"
+	there "$engine volume create -o type=none -o o=bind -o device=$R/srv/db/${VOLUME-} data"
 }
 
 @test "S11: podman mounts a named volume again after the stop has ended it with a container" {
@@ -218,6 +226,25 @@ podman_prepare() {
 		await 'running*'
 	done
 	[ "$(there 'wc -l <srv/db/rows')" = 2 ]
+}
+
+@test "S11: also under the agent Filesystem, which unmounts what is bound from its disk" {
+	local engine job
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	folders
+	disk_make
+	mkdir -p "$T/image/files"
+	mkfs.ext4 -qF -d "$T/image" "$device"
+	VOLUME=files podman_prepare
+	for _ in 1 2; do
+		start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter '{"device $device","directory $R/srv/db",'fstype ext4'}
+		await 'running*'
+		inside setsid -f sh -c "$job" &>"$T/trace"
+		eventually pid_of 'sleep 1301'
+		halt
+		eventually there '! grep holdfast-seal /proc/self/mounts'
+	done
+	[ "$(debugfs -R 'cat files/rows' "$device" 2>/dev/null | wc -l)" = 2 ]
 }
 
 @test "S11: also if podman was a service, and was killed before it could clean up" {

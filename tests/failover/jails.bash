@@ -18,9 +18,8 @@ user() {
 	eventually pid_of "sleep $1"
 }
 
-# It sets $device, which goes with the test.
+# It sets $device, which lasts while the descriptor $held is open.
 disk_make() {
-	local held
 	mkfs.ext4 -q "$T/disk" 4M
 	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
 	exec {held}<"$device"

@@ -157,19 +157,44 @@ binds_end() {
 	P=$P-bind logged 'is not empty, and the mount hides its files'
 }
 
-@test "S11: nor a disk with a private mount inside, whose bare folder has files" {
+# hidden_copy_halts [WORD...]: the disk has a private mount inside, and its bare folder a file. The words are for strace;
+# with $ONCE only in the first try.
+hidden_copy_halts() {
+	local keeper
 	folders
 	disk_make
 	there 'mkdir srv/db/store; echo old >srv/db/store/file'
 	start "fs_name $device" "fs_directory $R/srv/db" 'fs_umount_retry_count 0'
 	await 'running*'
+	exec {held}<&-
 	there 'mkdir srv/db/in; mount --bind --make-private srv/db/in srv/db/in; mount --mkdir -t tmpfs layer srv/db/in/layer'
 	sandbox "$P"
+	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	inside setsid -f strace -f -o "$T/calls" -P "$R/srv" -P "$R/srv/db" "$@" -p "$keeper" &>/dev/null
+	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
+	inside setsid -f timeout 90 perl -e "\$0 = 'writer'; select undef, undef, undef, 0.02 while -d '$R/srv/db/lost+found';
+		select undef, undef, undef, 0.005 until open ROWS, '>', '$R/srv/db/rows'" &>/dev/null
 	ask tell halted
+	[ -z "${ONCE-}" ] || { eventually logged 'cannot be made anew' && inside pkill -x strace; }
 	await '@(halted*ended|blocked)*'
-	[[ $(ask read) == 'halted none none'* && $(there 'cat srv/db/store/file; ls -A srv') == $'old\ndb\nother' ]]
-	logged 'made anew'
+	inside pkill -x writer
 	inside kill "$(pid_of "$P")"
+	[[ $(ask read) == 'halted none none'* && $(there 'cat srv/db/store/file; ls -A srv/db') == $'old\nstore' ]]
+	there '! touch srv/db/late'
+}
+
+@test "S11: nor a disk with a private mount inside, whose bare folder has files; that takes no write while it is made anew" {
+	hidden_copy_halts -e trace=renameat,renameat2 -e inject=renameat,renameat2:delay_enter=100ms:delay_exit=100ms
+	logged 'made anew'
+	[ "$(there 'ls -A srv')" = $'db\nother' ]
+}
+
+@test "S11: nor after the first try to make it anew has failed, or was killed" {
+	local end
+	for end in renameat:error=EIO renameat2:signal=KILL; do
+		P=${end%:*}
+		ONCE=1 hidden_copy_halts -e "inject=$end"
+	done
 }
 
 @test "S11: nor one whose folder has a second path" {
