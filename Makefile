@@ -585,7 +585,7 @@ stage: run-all $(GENERATED)
 	$(Q)sed -i '/^SGSBIN=/s|/usr/bin|$(BINDIR)|' $(STAGE)$(LIBEXECDIR)/holdfast/compat/cmcluster.conf
 	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd $(B)/bin/packaged
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer %.target,$(GENERATED))
-	$(Q)$(foreach s,libpod machine,$(INSTALL) -m 644 failover/daemon/container-scope.conf $(STAGE)$(UNITDIR)/$s-.scope.d/holdfast.conf &&) :
+	$(Q)$(foreach s,libpod machine session,$(INSTALL) -m 644 failover/daemon/scope.conf $(STAGE)$(UNITDIR)/$s-.scope.d/holdfast.conf &&) :
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/holdfast/devices $(DEVICES)
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(LIBDIR) $(SDK_STATIC) $(WATCHDOG_STATIC)
 	$(Q)$(INSTALL) -m 644 $(SDK_SHARED) $(STAGE)$(LIBDIR)/$(SDK_REAL)

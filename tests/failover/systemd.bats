@@ -247,7 +247,9 @@ comes_back() {
 	printf '%s\n' '[Unit]' After=needed.service | on a install -m644 /dev/stdin /run/systemd/system/resource-agents-deps.target
 	on a systemctl daemon-reload
 	on a systemctl start docker needed holdfast-pre.target
-	on a systemd-run --scope --unit libpod-1 systemctl show -p Before libpod-1.scope | grep holdfast-handover
+	for unit in libpod-1 session-c9; do
+		on a systemd-run --scope --unit $unit systemctl show -p Before $unit.scope | grep holdfast-handover
+	done
 	hands_over
 	ls docker.late needed.late
 }
