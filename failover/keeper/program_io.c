@@ -2,6 +2,7 @@
  *
  * program_io.c - what the drivers of scripts, agents and services have in common; see keeper.h.
  */
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -170,14 +171,21 @@ static const char between[] = " \t\"';&|()";
 
 static const char *program_name(const char *word)
 {
-	return basename(strncmp(word, "path=", 5) == 0 ? word + 5 : word);
+	if (strncmp(word, "path=", 5) == 0 || strncmp(word, "argv[]=", 7) == 0)
+		word = strchr(word, '=') + 1;
+	return basename(word);
 }
 
 const char *program_leaves_unit(const char *command)
 {
 	char *rest, *word = strtok_r(strdupa(command), between, &rest);
+	int is_of_sudo = 0; /* until the path of its command */
 
 	for (const char *before = ""; word; before = word, word = strtok_r(NULL, between, &rest)) {
+		if (is_of_sudo && fnmatch("@(--login|-*([A-Za-z])i*)", word, FNM_EXTMATCH) == 0)
+			return "sudo -i";
+		is_of_sudo = strcmp(program_name(word), "sudo") == 0 ||
+			     (is_of_sudo && !strchr(word, '/'));
 		/* It may be the value of an option. */
 		if (strncmp(before, "--", 2) == 0 && before[2] && !strchr(before, '=') &&
 		    !strchr(word, '/'))
@@ -193,7 +201,8 @@ const char *program_leaves_unit(const char *command)
 	return NULL;
 }
 
-int program_starts_container(const char *command, int is_unit)
+/* Of one command of the shell. */
+static int starts_container(const char *command, int is_unit)
 {
 	static const char *const engines[] = { "docker", "docker-compose", "nerdctl",	    "ctr",
 					       "podman", "podman-compose", "podman-remote", NULL };
@@ -207,11 +216,20 @@ int program_starts_container(const char *command, int is_unit)
 
 		if (is_unit &&
 		    (strcmp(name, "lxc-start") == 0 ||
-		     (strcmp(name, "systemd-nspawn") == 0 && !strstr(command, "--keep-unit"))))
+		     (strcmp(name, "systemd-nspawn") == 0 && strncmp(word, "path=", 5) != 0 &&
+		      !strstr(command, "--keep-unit"))))
 			return 1;
 		if (has_engine && is_among(word, verbs))
 			return 1;
 		has_engine |= *word != '-' && !is_among(before, owners) && is_among(name, engines);
 	}
+	return 0;
+}
+
+int program_starts_container(const char *command, int is_unit)
+{
+	for (char *rest = strdupa(command); rest;)
+		if (starts_container(strsep(&rest, ";&|"), is_unit))
+			return 1;
 	return 0;
 }

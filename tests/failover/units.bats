@@ -170,14 +170,17 @@ teardown_file() {
 @test "S11: a unit is refused whose command leaves it for a session" {
 	local command
 	for command in '/bin/su - postgres -c postgres' '/bin/sh -c "cd /; exec su app -c app"' '/sbin/runuser app -lc app' \
-		'/sbin/start-stop-daemon --start --exec /bin/su' '/usr/bin/systemd-run --scope app'; do
+		'/sbin/start-stop-daemon --start --exec /bin/su' '/usr/bin/sudo -u app -Hi app' '/usr/bin/systemd-run --scope app'; do
 		unit leaver "ExecStart=$command"
 		inside systemctl daemon-reload
 		run -1 validate 'systemd_unit leaver'
 		[[ $output == *'would leave it'*'use User='* ]]
 	done
 	unit stayer 'ExecStart=/sbin/runuser -u app -- app -l --language su' 'ExecStartPost=/bin/su app -c true'
-	validate 'systemd_unit stayer'
+	unit other 'ExecStart=/usr/bin/sudo -u app /bin/app -i'
+	unit npm 'ExecStart=/bin/sh -c "cd /srv/docker && exec npm start"'
+	unit guest 'ExecStart=/usr/bin/systemd-nspawn --keep-unit -bD /srv'
+	validate 'systemd_unit '{stayer,other,npm,guest}
 }
 
 @test "S11: a container is refused that would outlast a kill" {
