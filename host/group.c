@@ -592,33 +592,24 @@ void group_signal(const char *name, int signal)
 	free(all_signal(name, signal).pids);
 }
 
-static int runs(pid_t pid, const struct stat *program)
-{
-	char path[32];
-	struct stat found;
-
-	snprintf(path, sizeof path, "/proc/%d/exe", (int)pid);
-	return stat(path, &found) == 0 && found.st_dev == program->st_dev &&
-	       found.st_ino == program->st_ino;
-}
-
-void group_program_release(const char *name, const char *program)
+void group_members_each(const char *name, void (*found)(pid_t pid, void *context), void *context)
 {
 	const struct members all = members_read(name, "cgroup.procs");
-	char text[CGROUP_BYTES], number[16];
-	struct stat file;
 
-	for (size_t i = 0; i < all.count && stat(program, &file) == 0; i++) {
-		if (!runs(all.pids[i], &file))
-			continue;
-		snprintf(number, sizeof number, "%d", (int)all.pids[i]);
-		/* systemd may have given it a scope. */
-		if (strstr(own_find(all.pids[i], "\n0::/", text) ?: "",
-			   name + strlen(name) - NAME_LENGTH))
-			file_write(unified, ".", "cgroup.procs", number);
-		file_write(hierarchy, ".", "cgroup.procs", number);
-	}
+	for (size_t i = 0; i < all.count; i++)
+		found(all.pids[i], context);
 	free(all.pids);
+}
+
+void group_release(const char *name, pid_t pid)
+{
+	char text[CGROUP_BYTES], number[16];
+
+	snprintf(number, sizeof number, "%d", (int)pid);
+	/* systemd may have given it a scope. */
+	if (strstr(own_find(pid, "\n0::/", text) ?: "", name + strlen(name) - NAME_LENGTH))
+		file_write(unified, ".", "cgroup.procs", number);
+	file_write(hierarchy, ".", "cgroup.procs", number);
 }
 
 /* Is there somebody, all of them killed, and each thread stopped by who traces it? SIGKILL ends every stop but

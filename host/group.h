@@ -60,8 +60,11 @@ int group_enter(const char *name, pid_t pid);
 /* Move this process back to where the group was made. Only before it has run any command. */
 void group_leave(const char *name);
 
-/* Let those in it that run this program go: they belong to no group any more. It may wait for their file system. */
-void group_program_release(const char *name, const char *program);
+/* Call `found` for each process in it. What is born meanwhile may be missed. */
+void group_members_each(const char *name, void (*found)(pid_t pid, void *context), void *context);
+
+/* Let one of them go: it belongs to no group any more. */
+void group_release(const char *name, pid_t pid);
 
 /* Is it gone, or seen without a process at this moment? That is no proof of their end: group_close() is. */
 int group_looks_empty(const char *name);

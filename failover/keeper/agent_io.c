@@ -495,17 +495,6 @@ static int start_run(struct agent *agent, struct err *err)
 	return bind_finish(&bind, agent_run(agent, "start", resource->start_ms, 0, err), err);
 }
 
-/* The first container of a machine starts podman's name server for all. It holds nothing of the package. */
-static void helpers_release(const struct keeper *keeper, const struct resource *resource)
-{
-	char group[GROUP_NAME_BYTES];
-
-	if (!package_agent_setting(resource, "podman", "image"))
-		return;
-	group_derive(keeper->group, item_of(keeper, resource), 1, group);
-	group_program_release(group, "/usr/lib/podman/aardvark-dns");
-}
-
 static int agent_start(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
@@ -522,7 +511,10 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	if (has_active_unit(&agent) && handover_undo(&agent, err) == NOT_UNDONE)
 		return NOT_UNDONE;
 	status = start_run(&agent, err);
-	helpers_release(keeper, resource);
+	if (podman_start_note(keeper, resource, &later) && !status) {
+		*err = later;
+		return RC_STATE;
+	}
 	if (has_active_unit(&agent))
 		return handover_undo(&agent, err);
 	if (status < 0)

@@ -62,6 +62,7 @@ static void item_clear(const struct keeper *keeper, unsigned item)
 		program_await_end(group, 1, MONO_NEVER);
 		group_remove(group);
 	}
+	podman_container_end(keeper, &keeper->package->resources[item - 1]);
 }
 
 /* S5: a killed process may stay, and then only its disks are taken. So all else comes before that wait too. */

@@ -154,6 +154,15 @@ const char *program_leaves_unit(const char *command);
 /* Wait for a control group to close; `until` goes by awake_now(). Returns whether it has. */
 int program_await_end(const char *group, int kills, mono_t until);
 
+/* ---- podman_io.c. For other resources than the agent podman both do nothing. ---- */
+
+/* After its start: note its container, and let podman's name server go. It fails without room for the mark. */
+int podman_start_note(const struct keeper *keeper, const struct resource *resource,
+		      struct err *err);
+
+/* Kill what is left of that container, and wait for its end. */
+void podman_container_end(const struct keeper *keeper, const struct resource *resource);
+
 /* ---- call_io.c ---- */
 
 struct call_result {

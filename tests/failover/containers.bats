@@ -159,7 +159,8 @@ propagation_of() { inside awk -v point="$2" '$5 == point { print $7 }' "/proc/$(
 @test "S11: a sandbox ends that has bound one part of the disk inside another" {
 	disk_start
 	there 'mkdir -p srv/db/app/files srv/db/files'
-	writer 4 "$R/inner/files/rows" 'mount --bind srv/db/app inner; mount --bind srv/db/files inner/files; cd inner; trap "" TERM' unshare --mount
+	writer 4 "$R/inner/files/rows" 'mount --bind srv/db/app inner; mount --bind srv/db/files inner/files; trap "" TERM' unshare --mount
+	user 1241 'cd inner; trap "" TERM' nsenter --mount --target "$(inside pgrep -x writer4)"
 	halt
 	rows_are_stored 4 files/rows
 }
@@ -252,7 +253,7 @@ podman_prepare() {
 	folders
 	disk_make
 	podman_prepare
-	script job "exec $job"
+	script job "exec ${job/trap exit TERM; sleep 1301 & wait/exec sleep 1301}"
 	for _ in 1 2; do
 		start "fs_name $device" "fs_directory $R/srv/db" 'service_name s' "service_cmd $T/job" 'service_halt_timeout 1'
 		eventually pid_of 'sleep 1301'
@@ -288,4 +289,23 @@ podman_prepare() {
 	is_gone '/run/aardvark-dns 1312'
 	inside kill "$(pid_of '/usr/lib/podman/aardvark-dns 1311')"
 	inside umount --lazy /usr/lib/podman
+}
+
+@test "S11: a container that podman has restarted outside the package ends, though the agent has lost sight of it" {
+	local own other
+	own=$(findmnt -nfo TARGET -t cgroup2)/libpod-$(echo "$T" | sha256sum | cut -c -64) other=${own%?}x
+	mkdir "$own" "$other" || skip "needs control groups of version 2"
+	script podman 'case $1 in' "start) touch up; sleep 1321 & echo \$! >$own/cgroup.procs ;;" 'stop) rm -f up ;;' \
+		'monitor) [ -e up ] || exit 7 ;;' 'esac'
+	start 'agent_name c' "agent_type ocf:$T/podman" 'agent_parameter image app'
+	await 'running*'
+	inside kill "$(pid_of 'sleep 1321')"
+	R=/ user 1322 "echo 0 >$own/cgroup.procs"
+	R=/ user 1323 "echo 0 >$other/cgroup.procs"
+	halt
+	run inside pgrep -axf 'sleep 132[23]'
+	inside pkill -xf 'sleep 132[23]' || true
+	eventually rmdir "$own"
+	eventually rmdir "$other"
+	[[ $output != *'sleep 1322'* && $output == *'sleep 1323'* ]]
 }

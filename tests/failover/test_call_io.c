@@ -154,6 +154,10 @@ void keeper_say(const char *, ...)
 {
 }
 
+void podman_container_end(const struct keeper *, const struct resource *)
+{
+}
+
 void crash_records_drop(const struct keeper_core *)
 {
 }
