@@ -7,7 +7,7 @@
  *
  * What always holds:
  *  - S5: nothing starts without the package's lock, nor before what it needs is proven.
- *  - S7: a package with a disk that no reservation guards starts only IO_DRAIN_TIME after it has its lock.
+ *  - S7: a package with a disk that no reservation guards starts only IO_DRAIN_TIME after the former copy has ended.
  *  - S12: a program starts again only when all before it has passed a check since its end.
  *  - S12: an agent or a unit of a base restarts only when its dependants have stopped.
  *  - S11: a daemon that has left its control group in maintenance or a detach starts again inside it.
@@ -204,8 +204,8 @@ struct keeper_core {
 	unsigned count;
 	unsigned needs[KEEP_ITEMS]; /* enum proven */
 	int is_guarded;
-	uint32_t io_drain_ms; /* IO_DRAIN_TIME */
-	mono_t io_drained_at; /* 0: this keeper has not begun to wait for that */
+	uint32_t io_drain_ms;	  /* IO_DRAIN_TIME */
+	mono_t began_at, held_at; /* of this keeper, and of its lock; 0: not yet */
 	struct keep_run run;
 	struct keep_item items[KEEP_ITEMS];
 	struct keep_order order;

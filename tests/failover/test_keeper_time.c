@@ -275,11 +275,11 @@ static void a_disk_without_a_reservation_waits_for_late_writes(void **)
 		begin(rows[i].lines, rows[i].is_guarded, PROVEN_ALL);
 		package.run_ms = 1000;
 		core.io_drain_ms = 5000;
-		THEN(after(60000), "");
+		THEN(after(2000), "");
 		THEN(step(won), rows[i].waits ? "" : "start1");
 		if (!rows[i].waits)
 			continue;
-		THEN(after(4999), "");
+		THEN(after(rows[i].is_unreserved ? 4999 : 2999), "");
 		THEN(tell(COPY_RUNNING, PROVEN_ALL), "");
 		THEN(after(1), "start1");
 		THEN(after(999), "");
