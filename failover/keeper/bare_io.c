@@ -77,8 +77,9 @@ int bares_close(const struct package *package, struct err *err)
 		const struct resource *it = &package->resources[r];
 		const char *point = package_mount_point(it);
 
-		if (point && resource_use(it).device && !may_lie_in_a_mount(package, point))
-			rc = unused_close(point, err) ?: rc;
+		if (point && resource_use(it).device && !may_lie_in_a_mount(package, point) &&
+		    unused_close(point, err))
+			rc = err->rc;
 	}
 	return rc;
 }

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # propagation.bats - jails and sandboxes around a package's mount. A stop ends those users who would cost the node, and no others.
-# shellcheck disable=SC2016
+# shellcheck disable=SC2016,SC2154
 
 bats_require_minimum_version 1.5.0
 load keeper
