@@ -44,7 +44,7 @@ static struct {
 	enum wish wish;
 	enum mark mark;
 	int is_ending, is_doomed, is_unreserved, is_refusal_told;
-	int is_ejected, is_recalled;
+	int is_ejected, is_recalled, was_released;
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
 	int is_written; /* `lockd --free` has succeeded since the wish */
 	struct err why;
@@ -245,6 +245,7 @@ static void granted(const json_t *line)
 	}
 	hold.disk_trouble.rc = 0;
 	hold.is_unreserved = member_is_true(line, "unreserved");
+	hold.was_released |= member_is(line, "proof", "release");
 	if (caches_stay()) {
 		end_as(HOLD_LOST);
 	} else if (hold.mark != mark && mark_ahead(mark)) {
@@ -609,6 +610,11 @@ int hold_is_recalled(void)
 int hold_is_unreserved(void)
 {
 	return hold.is_unreserved;
+}
+
+int hold_was_released(void)
+{
+	return hold.was_released;
 }
 
 int hold_is_ejected(void)

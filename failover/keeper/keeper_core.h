@@ -161,6 +161,7 @@ struct keep_event {
 	int is_doomed;	   /* lockd kills what runs in the control group, also what starts there */
 	int is_ejected;	   /* by its own revocation */
 	int is_unreserved; /* one of its disks cannot reserve */
+	int was_released;  /* by its former holder */
 	const char *text;
 	struct keep_order order;
 	/* With KEEP_ORDER and KEEP_DONE, for each item: an agent with processes in its control group. */
@@ -204,8 +205,8 @@ struct keeper_core {
 	unsigned count;
 	unsigned needs[KEEP_ITEMS]; /* enum proven */
 	int is_guarded;
-	uint32_t io_drain_ms;	  /* IO_DRAIN_TIME */
-	mono_t began_at, held_at; /* of this keeper, and of its lock; 0: not yet */
+	uint32_t io_drain_ms; /* IO_DRAIN_TIME */
+	mono_t io_ended_at;   /* the former copy has issued no write since; 0: not known yet */
 	struct keep_run run;
 	struct keep_item items[KEEP_ITEMS];
 	struct keep_order order;

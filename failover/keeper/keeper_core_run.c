@@ -205,15 +205,15 @@ static int has_open_disk(const struct keeper_core *core)
  * start waits. On a disk that reserves, the ejection sees to it.
  *  1. A keeper begins after the former copy has halted, or its node was lost. So the wait counts from then.
  *  2. The proof of a lost node's end includes its own drain.
- *  3. A guarded disk that cannot reserve needs only the lock, which a lost node may release. There the wait counts from that. */
+ *  3. A `lock run` or a lost node may release the lock later. Then the wait counts from the grant; it always does for a guarded
+ *     disk that cannot reserve. */
 static int awaits_late_writes(struct keeper_core *core)
 {
 	for (unsigned i = 1; i <= core->count; i++)
 		if (core->items[i].is_touched)
 			return 0;
 	if (!has_open_disk(core) ||
-	    keep_is_due(core, mono_add_ms(core->run.is_unreserved ? core->held_at : core->began_at,
-					  core->io_drain_ms)))
+	    keep_is_due(core, mono_add_ms(core->io_ended_at, core->io_drain_ms)))
 		return 0;
 	keep_word(core->doing, "waits for late writes to its disks (IO_DRAIN_TIME)");
 	return 1;
@@ -533,10 +533,8 @@ void keep_run_on(struct keeper_core *core)
 			keep_act(core, ACT_LOCK, 0);
 		return;
 	}
-	if (!core->began_at.ns)
-		core->began_at = core->now;
-	if (!core->held_at.ns && core->lock == LOCK_HELD)
-		core->held_at = core->now;
+	if (!core->io_ended_at.ns)
+		core->io_ended_at = core->now;
 	old_order_look(core);
 	if (!is_alive(core))
 		return;

@@ -102,6 +102,9 @@ int hold_has_news(void);
 /* Is there a guarded disk that cannot reserve? That is known once the lock is held. */
 int hold_is_unreserved(void);
 
+/* Has its former holder released it, so that no proof has waited for his writes? Likewise known. */
+int hold_was_released(void);
+
 /* Has lockd answered hold_revoke() so that this node counts as ejected? */
 int hold_is_ejected(void);
 

@@ -251,26 +251,28 @@ static void a_disk_without_a_reservation_waits_for_late_writes(void **)
 {
 	static const struct {
 		const char *lines;
-		int is_guarded, is_unreserved, waits;
+		int is_guarded, is_unreserved, waits, was_released;
 	} rows[] = {
-		{ DISK, 0, 0, 1 },
-		{ "vg v\n", 0, 0, 1 },
+		{ DISK, 0, 0, 1, 0 },
+		{ "vg v\n", 0, 0, 1, 0 },
 		{ "agent_name f\nagent_type ocf:heartbeat:Filesystem\nagent_parameter device "
 		  "/dev/x\n",
-		  0, 0, 1 },
-		{ AGENT, 0, 0, 1 },
+		  0, 0, 1, 0 },
+		{ AGENT, 0, 0, 1, 0 },
 		{ "agent_name i\nagent_type ocf:heartbeat:IPaddr2\nagent_parameter ip 192.0.2.1\n",
-		  0, 0, 0 },
-		{ SERVICE, 1, 1, 1 },
-		{ "takeover_proof all\n" SERVICE, 1, 0, 1 },
-		{ DISK, 1, 0, 0 },
-		{ SERVICE, 0, 0, 0 },
+		  0, 0, 0, 0 },
+		{ SERVICE, 1, 1, 1, 0 },
+		{ "takeover_proof all\n" SERVICE, 1, 0, 1, 0 },
+		{ DISK, 0, 0, 1, 1 },
+		{ DISK, 1, 0, 0, 1 },
+		{ SERVICE, 0, 0, 0, 0 },
 	};
 
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
 		const struct keep_event won = { .kind = KEEP_LOCK,
 						.lock = LOCK_HELD,
-						.is_unreserved = rows[i].is_unreserved };
+						.is_unreserved = rows[i].is_unreserved,
+						.was_released = rows[i].was_released };
 
 		begin(rows[i].lines, rows[i].is_guarded, PROVEN_ALL);
 		package.run_ms = 1000;
@@ -279,7 +281,8 @@ static void a_disk_without_a_reservation_waits_for_late_writes(void **)
 		THEN(step(won), rows[i].waits ? "" : "start1");
 		if (!rows[i].waits)
 			continue;
-		THEN(after(rows[i].is_unreserved ? 4999 : 2999), "");
+		THEN(after(rows[i].is_unreserved || rows[i].was_released ? 4999 : 2999), "");
+		THEN(step(won), "");
 		THEN(tell(COPY_RUNNING, PROVEN_ALL), "");
 		THEN(after(1), "start1");
 		THEN(after(999), "");
