@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <sched.h>
 #include <stdio.h>
@@ -245,17 +246,29 @@ static int folder_replace_apart(int parent, const char *name, const char *path, 
 	return WIFEXITED(status) ? -WEXITSTATUS(status) : -EINTR;
 }
 
+static int close_at(int parent, const char *name)
+{
+	const int folder = openat(parent, name, FOLDER_FLAGS);
+
+	if (folder < 0)
+		return -1;
+	immutable_set(folder, 1);
+	return close(folder);
+}
+
+/* S11: the seal goes last. A copy of the parent's mount leads below it; only an unbindable one has none. */
 void mount_point_mend(const char *point)
 {
-	int folder;
+	int parent, is_closed;
 
-	if (!mounted_has_seal(point) || umount2(point, MNT_DETACH | UMOUNT_NOFOLLOW))
+	if (!mounted_has_seal(point))
 		return;
-	folder = open(point, FOLDER_FLAGS);
-	if (folder < 0)
-		return;
-	immutable_set(folder, 1);
-	close(folder);
+	parent = open_tree(AT_FDCWD, dirname(strdupa(point)), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+	is_closed = parent >= 0 && close_at(parent, strrchr(point, '/') + 1) == 0;
+	if (parent >= 0)
+		close(parent);
+	if (umount2(point, MNT_DETACH | UMOUNT_NOFOLLOW) == 0 && !is_closed)
+		close_at(AT_FDCWD, point);
 }
 
 int mount_point_replace(const char *point, int moves_contents)

@@ -22,7 +22,7 @@ int mount_point_is_empty(int folder);
  * .holdfast-XXXXXX beside it, with what has been moved; a kill also a seal on each. */
 int mount_point_replace(const char *point, int moves_contents);
 
-/* Take such a seal off the point, and make that immutable again. */
+/* Make the folder below such a seal immutable again, and take the seal off. */
 void mount_point_mend(const char *point);
 
 /* A seal: an empty tmpfs that takes no writes, not attached yet. With `has_file` it has the empty "file".

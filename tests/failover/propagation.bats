@@ -197,6 +197,24 @@ hidden_copy_halts() {
 	done
 }
 
+@test "S11: the seal that such a kill has left goes only once its folder is immutable again" {
+	local keeper
+	folders
+	disk_make
+	start "fs_name $device" "fs_directory $R/srv/db"
+	await 'running*'
+	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	inside setsid -f strace -f -o "$T/calls" -e trace=umount2 -e inject=umount2:delay_exit=300ms -p "$keeper" &>/dev/null
+	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
+	there 'umount srv/db; chattr -i srv/db; mount -t tmpfs -o ro holdfast-seal srv/db'
+	inside setsid -f timeout 90 perl -e "\$0 = 'writer'; select undef, undef, undef, 0.005 until open ROWS, '>', '$R/srv/db/rows'" &>/dev/null
+	eventually inside pgrep -x writer
+	ask tell halted
+	await 'halted*ended*'
+	inside pkill -x writer
+	there '! mountpoint srv/db; test ! -e srv/db/rows'
+}
+
 @test "S11: nor one whose folder has a second path" {
 	folders
 	there 'touch srv/other/index.html; mount --bind srv inner'
