@@ -24,7 +24,7 @@ static void closed(void *, const struct child_result *result)
 {
 	is_closing = 0;
 	if (result->exit_status)
-		daemon_log(DAEMON_WARN, "a mount point still takes writes: %.*s",
+		daemon_log(DAEMON_WARN, "a mount point could not be made immutable: %.*s",
 			   (int)strcspn(result->err, "\n"), result->err);
 }
 
@@ -42,7 +42,7 @@ static void close_begin(const char *text)
 	is_closing = !program_find("holdfast-keeper", program, &err) &&
 		     child_start(&packaged.children, &spec, closed, NULL, &err);
 	if (!is_closing)
-		daemon_log(DAEMON_WARN, "a mount point still takes writes: %s", err.text);
+		daemon_log(DAEMON_WARN, "a mount point could not be made immutable: %s", err.text);
 }
 
 void bares_outdate(unsigned p)

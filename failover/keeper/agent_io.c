@@ -378,7 +378,8 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	int status;
 
 	agent_prepare(&agent, keeper, resource);
-	if (settings_check(keeper, resource, err) || mask_check(&agent, err))
+	if (settings_check(keeper, resource, err) || mask_check(&agent, err) ||
+	    bare_validate(keeper->package, resource, err))
 		return err->rc;
 	if (agent.form != AGENT_OCF)
 		return trust_check(agent.path, TRUST_PROGRAM, err) ?: boot_check(&agent, err);

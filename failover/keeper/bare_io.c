@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * bare_io.c - makes the folder below a mount immutable; see storage.h. Callers: file_system_io.c, keeper.c.
+ * bare_io.c - makes the folder below a mount immutable; see storage.h. Callers: the drivers of mounts, keeper.c.
  *
  * S11: a dependant or a cron job may outlast the mount, or run on a standby. It would write below the mount, and believe
  * that it has stored that.
@@ -48,6 +48,36 @@ static int may_lie_in_a_mount(const struct package *package, const char *point)
 			return 1;
 	}
 	return package_has_base(package);
+}
+
+/* A script, or an agent that is not known, may mount anywhere. */
+static int may_follow_a_mount(const struct package *package, const struct resource *resource)
+{
+	for (const struct resource *it = package->resources; it < resource; it++)
+		if (it->kind != RESOURCE_VOLUMES && it->kind != RESOURCE_ADDRESS &&
+		    !package_mount_point(it))
+			return 1;
+	return may_lie_in_a_mount(package, package_mount_point(resource));
+}
+
+int bare_validate(const struct package *package, const struct resource *resource, struct err *err)
+{
+	const char *point = package_mount_point(resource);
+	char *above = strdupa(point ?: ""), *end;
+	struct statx found;
+
+	if (!point || access(point, F_OK) == 0 || may_follow_a_mount(package, resource))
+		return 0;
+	do {
+		end = strrchr(above, '/');
+		if (!end)
+			return 0;
+		*end = '\0';
+	} while (statx(AT_FDCWD, above, AT_STATX_DONT_SYNC, 0, &found));
+	if (!(found.stx_attributes & STATX_ATTR_IMMUTABLE))
+		return 0;
+	return err_set(err, RC_CONFIG, "if no package mounts there any more, run chattr -i on it",
+		       "%.150s: cannot be made, for %.150s is immutable", point, above);
 }
 
 /* One with files may still serve without the cluster. By the descriptor, for a start may mount there meanwhile. */

@@ -277,6 +277,7 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	if (path_is_needed(resource) && file_system_is_exposed(resource->fs.directory))
 		return exposed_refuse(resource->fs.directory, "a mount that has no device", err);
 	if (links_check(resource->name, resource->fs.directory, err) ||
+	    bare_validate(keeper->package, resource, err) ||
 	    storage_owner_check(keeper, resource->name, err) ||
 	    file_system_source_check(keeper, resource->name, resource->fs.mount_options, err))
 		return err->rc;

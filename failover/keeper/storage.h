@@ -102,6 +102,9 @@ void bare_close(const struct resource *resource, int folder, const char *point, 
 /* The same ahead of the first start, for the empty folders of its disks. Those that are missing are made. */
 int bares_close(const struct package *package, struct err *err);
 
+/* Refuse a mount point that cannot be made, as below that of a former package. 0 for a resource that has none. */
+int bare_validate(const struct package *package, const struct resource *resource, struct err *err);
+
 /* ---- cache_io.c. These calls may wait for a disk. ---- */
 
 /* Before anything of the package runs: take even those pages of its guarded disks away that a reader holds.

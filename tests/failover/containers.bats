@@ -309,3 +309,15 @@ podman_prepare() {
 	eventually rmdir "$other"
 	[[ $output != *'sleep 1322'* && $output == *'sleep 1323'* ]]
 }
+
+@test "a mount point is refused that cannot be made below the immutable one of a former package" {
+	folders
+	disk_make
+	there 'chattr +i srv/db'
+	run -1 validate "fs_name $device" "fs_directory $R/srv/db/new/data"
+	[[ $output == *"$R/srv/db is immutable"*'chattr -i'* ]]
+	run -1 validate 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter '{"device $device","directory $R/srv/db/new",'fstype ext4'}
+	[[ $output == *'chattr -i'* ]]
+	validate "fs_name $device" "fs_directory $R/srv/db" 'fs_name tmpfs' "fs_directory $R/srv/db/new" 'fs_type tmpfs'
+	validate "fs_name $device" "fs_directory $R/srv/new/data"
+}
