@@ -329,6 +329,10 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 		return err_set(
 			err, RC_CONFIG, "use agent_restart instead",
 			"with --restart its engine could start the container without the cluster");
+	if (program_is_true(package_agent_setting(resource, "podman", "reuse")))
+		return err_set(err, RC_CONFIG,
+			       "remove reuse, and keep the container's data in a volume",
+			       "with reuse a `podman restart` under way would outlast the stop");
 	if (mode && (strcmp(mode, "sync") == 0 || strcmp(mode, "async") == 0))
 		return err_set(err, RC_CONFIG, "keep the database on a shared disk, or on DRBD",
 			       "rep_mode %s needs Pacemaker's notify, which Holdfast lacks", mode);
@@ -729,6 +733,9 @@ static int remains_end(const struct keeper *keeper, const struct resource *resou
 static int remains_force(const struct keeper *keeper, const struct resource *resource,
 			 struct err *err)
 {
+	/* No kill has reached its container, and a lease does not wait for a gentle stop. */
+	if (package_agent_setting(resource, "docker", "image"))
+		environment_set("OCF_RESKEY_force_kill", "true");
 	unit_stray_kill(resource_use(resource).unit);
 	volumes_agent_free(keeper, resource);
 	return file_system_agent_end(keeper, resource, err);

@@ -629,10 +629,8 @@ int file_system_agent_end(const struct keeper *keeper, const struct resource *re
 static int is_careful(const struct resource *resource)
 {
 	const char *force = package_agent_setting(resource, "Filesystem", "force_unmount") ?: "";
-	char word[16];
 
-	snprintf(word, sizeof word, " %s ", force);
-	return *force && !strstr(" yes true 1 YES TRUE True ja on ON ", word);
+	return *force && !program_is_true(force);
 }
 
 /* If a bind mount is busy, the agent ends all users of the file system of its source (fuser -m). */

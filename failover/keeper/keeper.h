@@ -141,14 +141,18 @@ void environment_set(const char *name, const char *fmt, ...) __attribute__((form
 /* Is it missing, but perhaps on a file system of the package, or of a base? Then it cannot be judged before the start. */
 int program_is_away(const struct keeper *keeper, const char *path);
 
+/* Of a parameter of an agent, or NULL: as ocf_is_true of resource-agents. */
+int program_is_true(const char *value);
+
 /* Of options for a container: would its engine start it again, as after a boot? */
 int program_has_restart_policy(const char *options);
 
-/* S11: does this command, or this line of `systemctl show`, start a container that the control group does not hold? The
- * processes of docker are its daemon's. Those of podman leave a unit, and `podman restart` brings them back outside a service. It goes by the words, and cannot look into scripts. */
+/* S11: does this command start a container that the control group does not hold? The processes of docker are its daemon's.
+ * Those of podman leave a unit, and `podman restart` brings them back outside a service. It goes by the words, and cannot look
+ * into scripts. */
 int program_starts_container(const char *command, int is_unit);
 
-/* S11: the program in such a line that gives its children to logind or systemd, by the words alone; NULL: none. */
+/* S11: the program in a command that gives its children to logind or systemd, by the words alone; NULL: none. */
 const char *program_leaves_unit(const char *command);
 
 /* Wait for a control group to close; `until` goes by awake_now(). Returns whether it has. */

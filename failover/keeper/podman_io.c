@@ -51,7 +51,8 @@ static int is_name_server(pid_t pid)
 
 struct started {
 	char group[GROUP_NAME_BYTES];
-	char line[GROUPS_BYTES]; /* as "\n0::/machine.slice/libpod-ID"; "": none was found */
+	char lines
+		[PATH_MAX]; /* each as "\n0::/machine.slice/libpod-ID"; a pod has a container of its own */
 };
 
 static void member_look(pid_t pid, void *context)
@@ -62,16 +63,19 @@ static void member_look(pid_t pid, void *context)
 	/* The first container of a machine starts it for all. It holds nothing of the package. */
 	if (is_name_server(pid))
 		group_release(it->group, pid);
-	for (char *at = groups_read(pid, text); !it->line[0] && (at = strstr(at, PREFIX));) {
-		const char *line = memrchr(text, '\n', (size_t)(at - text));
+	for (char *at = groups_read(pid, text); (at = strstr(at, PREFIX));) {
+		char *line = memrchr(text, '\n', (size_t)(at - text));
 
 		at += strlen(PREFIX);
 		if (strspn(at, "0123456789abcdef") != ID_DIGITS)
 			continue;
-		snprintf(it->line, sizeof it->line, "%.*s", (int)(at + ID_DIGITS - line), line);
+		line = strndupa(line, (size_t)(at + ID_DIGITS - line));
 		/* This node may be a container itself. */
-		if (strstr(groups_read(getpid(), own), it->line))
-			it->line[0] = '\0';
+		if (strstr(groups_read(getpid(), own), line))
+			continue;
+		if (!strstr(it->lines, line) && strlen(it->lines) + strlen(line) < sizeof it->lines)
+			strcat(it->lines, line);
+		return;
 	}
 }
 
@@ -83,13 +87,25 @@ int podman_start_note(const struct keeper *keeper, const struct resource *resour
 		return 0;
 	group_derive(keeper->group, item_of(keeper, resource), 1, it.group);
 	group_members_each(it.group, member_look, &it);
-	return it.line[0] ? storage_mark_as(keeper, resource, "container", it.line, err) : 0;
+	return it.lines[0] ? storage_mark_as(keeper, resource, "container", it.lines, err) : 0;
+}
+
+static int is_member(pid_t pid, const char *lines)
+{
+	char text[GROUPS_BYTES];
+
+	groups_read(pid, text);
+	for (size_t length; *lines; lines += length) {
+		length = 1 + strcspn(lines + 1, "\n");
+		if (memmem(text, strlen(text), lines, length))
+			return 1;
+	}
+	return 0;
 }
 
 /* Returns whether one may be left. */
-static int members_kill(const char *line)
+static int members_kill(const char *lines)
 {
-	char text[GROUPS_BYTES];
 	glob_t all = {};
 	int is_left = glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &all) != 0;
 
@@ -97,7 +113,7 @@ static int members_kill(const char *line)
 		const pid_t pid = (pid_t)strtol(basename(all.gl_pathv[i]), NULL, 10);
 		struct process process;
 
-		if (strstr(groups_read(pid, text), line) && kill(pid, SIGKILL) == 0)
+		if (is_member(pid, lines) && kill(pid, SIGKILL) == 0)
 			is_left |= process_look(pid, &process) == 0;
 	}
 	globfree(&all);
@@ -106,12 +122,12 @@ static int members_kill(const char *line)
 
 void podman_container_end(const struct keeper *keeper, const struct resource *resource)
 {
-	char line[GROUPS_BYTES];
+	char lines[PATH_MAX];
 
 	if (!package_agent_setting(resource, "podman", "image") ||
-	    !storage_marked_as(keeper, resource, "container", line, sizeof line))
+	    !storage_marked_as(keeper, resource, "container", lines, sizeof lines))
 		return;
-	for (unsigned round = 0; members_kill(line); round++) {
+	for (unsigned round = 0; members_kill(lines); round++) {
 		if (round == 0)
 			keeper_say(
 				"%s: its container runs outside its control group, and is killed",

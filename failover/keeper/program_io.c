@@ -160,6 +160,14 @@ static int is_among(const char *word, const char *const *words)
 	return *words != NULL;
 }
 
+int program_is_true(const char *value)
+{
+	static const char *const words[] = { "yes",  "true", "1",  "YES", "TRUE",
+					     "True", "ja",   "on", "ON",  NULL };
+
+	return value && is_among(value, words);
+}
+
 int program_has_restart_policy(const char *options)
 {
 	const char *at = strstr(options, "--restart=") ?: strstr(options, "--restart ");
@@ -169,11 +177,9 @@ int program_has_restart_policy(const char *options)
 
 static const char between[] = " \t\"';&|()";
 
-static const char *program_name(const char *word)
+static int matches(const char *word, const char *pattern)
 {
-	if (strncmp(word, "path=", 5) == 0 || strncmp(word, "argv[]=", 7) == 0)
-		word = strchr(word, '=') + 1;
-	return basename(word);
+	return fnmatch(pattern, word, FNM_EXTMATCH) == 0;
 }
 
 const char *program_leaves_unit(const char *command)
@@ -182,21 +188,24 @@ const char *program_leaves_unit(const char *command)
 	int is_of_sudo = 0; /* until the path of its command */
 
 	for (const char *before = ""; word; before = word, word = strtok_r(NULL, between, &rest)) {
-		if (is_of_sudo && fnmatch("@(--login|-*([A-Za-z])i*)", word, FNM_EXTMATCH) == 0)
+		const char *name = basename(word);
+		const int is_value = matches(before, "--+([!=])") && !strchr(word, '/');
+
+		if (is_of_sudo && matches(word, "@(--login|-*([A-Za-z])i*)"))
 			return "sudo -i";
-		is_of_sudo = strcmp(program_name(word), "sudo") == 0 ||
-			     (is_of_sudo && !strchr(word, '/'));
-		/* It may be the value of an option. */
-		if (strncmp(before, "--", 2) == 0 && before[2] && !strchr(before, '=') &&
-		    !strchr(word, '/'))
+		is_of_sudo = strcmp(name, "sudo") == 0 ||
+			     (is_of_sudo &&
+			      (!strchr(word, '/') || *word == '-' ||
+			       matches(before, "@(-*([A-Za-z])[DR]|--ch@(dir|root))")));
+		if (is_value)
 			continue;
-		if (strcmp(program_name(word), "su") == 0)
+		if (strcmp(name, "su") == 0)
 			return "su";
-		if (strcmp(program_name(word), "systemd-run") == 0)
+		if (strcmp(name, "systemd-run") == 0)
 			return "systemd-run";
-		if (strcmp(program_name(word), "runuser") == 0 && !strstr(command, " -u") &&
-		    !strstr(command, " --user"))
-			return "runuser without -u";
+		if (strcmp(name, "runuser") == 0 &&
+		    !matches(rest + strspn(rest, between), "@(-u|--user)*"))
+			return "runuser without -u as its first option";
 	}
 	return NULL;
 }
@@ -212,12 +221,11 @@ static int starts_container(const char *command, int is_unit)
 	int has_engine = 0;
 
 	for (const char *before = ""; word; before = word, word = strtok_r(NULL, between, &rest)) {
-		const char *name = program_name(word);
+		const char *name = basename(word);
 
 		if (is_unit &&
 		    (strcmp(name, "lxc-start") == 0 ||
-		     (strcmp(name, "systemd-nspawn") == 0 && strncmp(word, "path=", 5) != 0 &&
-		      !strstr(command, "--keep-unit"))))
+		     (strcmp(name, "systemd-nspawn") == 0 && !strstr(command, "--keep-unit"))))
 			return 1;
 		if (has_engine && is_among(word, verbs))
 			return 1;

@@ -135,6 +135,17 @@ static int umbrella_check(const struct keeper *keeper, const struct resource *un
 	return 0;
 }
 
+/* "ExecStart={ path=/bin/x ; argv[]=x -a ; ... }" becomes "/bin/x -a ; ... }". With "@" a unit gives argv[0] any name. */
+static const char *command_of(char *line)
+{
+	char *path = strstr(line, "path="), *arguments = strstr(line, " ; argv[]=");
+
+	if (!path || !arguments)
+		return line;
+	memset(arguments, ' ', strlen(" ; ") + strcspn(arguments + strlen(" ; "), " "));
+	return path + strlen("path=");
+}
+
 /* S11: only its ExecStop= would end a container, or a session. A node without quorum cannot wait for that, and systemd skips it after
  * a start that has failed halfway. */
 static int commands_refuse(const char *name, struct err *err)
@@ -144,9 +155,10 @@ static int commands_refuse(const char *name, struct err *err)
 	if (unit_properties_show(name, "--property=ExecStartPre,ExecStart,ExecStartPost", shown,
 				 err))
 		return err->rc;
-	for (const char *line; (line = strsep(&rest, "\n"));) {
+	for (char *line; (line = strsep(&rest, "\n"));) {
+		const char *command = command_of(line);
 		const char *leaver = strncmp(line, "ExecStart=", 10) == 0
-					     ? program_leaves_unit(line)
+					     ? program_leaves_unit(command)
 					     : NULL;
 
 		if (leaver)
@@ -155,7 +167,7 @@ static int commands_refuse(const char *name, struct err *err)
 				       "%.100s runs %s, so its processes would leave it and "
 				       "outlast a kill",
 				       name, leaver);
-		if (program_starts_container(line, 1))
+		if (program_starts_container(command, 1))
 			return err_set(
 				err, RC_CONFIG,
 				"keeper.md has the safe forms, under \"Containers and guests\"",

@@ -291,23 +291,36 @@ podman_prepare() {
 	inside umount --lazy /usr/lib/podman
 }
 
-@test "S11: a container that podman has restarted outside the package ends, though the agent has lost sight of it" {
-	local own other
-	own=$(findmnt -nfo TARGET -t cgroup2)/libpod-$(echo "$T" | sha256sum | cut -c -64) other=${own%?}x
-	mkdir "$own" "$other" || skip "needs control groups of version 2"
-	script podman 'case $1 in' "start) touch up; sleep 1321 & echo \$! >$own/cgroup.procs ;;" 'stop) rm -f up ;;' \
-		'monitor) [ -e up ] || exit 7 ;;' 'esac'
+@test "S11: a container that podman has restarted outside the package ends, though the agent has lost sight of it; also in a pod" {
+	local own pod other
+	own=$(findmnt -nfo TARGET -t cgroup2)/libpod-$(echo "$T" | sha256sum | cut -c -63)
+	pod=${own}0 other=${own}2 own=${own}1
+	mkdir "$own" "$pod" "$other" || skip "needs control groups of version 2"
+	script podman 'case $1 in' "start) touch up; sleep 1320 & echo \$! >$pod/cgroup.procs; sleep 1321 & echo \$! >$own/cgroup.procs ;;" \
+		'stop) rm -f up ;;' 'monitor) [ -e up ] || exit 7 ;;' 'esac'
 	start 'agent_name c' "agent_type ocf:$T/podman" 'agent_parameter image app'
 	await 'running*'
-	inside kill "$(pid_of 'sleep 1321')"
+	inside kill "$(pid_of 'sleep 1320')" "$(pid_of 'sleep 1321')"
 	R=/ user 1322 "echo 0 >$own/cgroup.procs"
 	R=/ user 1323 "echo 0 >$other/cgroup.procs"
+	R=/ user 1324 "echo 0 >$pod/cgroup.procs"
 	halt
-	run inside pgrep -axf 'sleep 132[23]'
-	inside pkill -xf 'sleep 132[23]' || true
+	run inside pgrep -axf 'sleep 132[234]'
+	inside pkill -xf 'sleep 132[234]' || true
 	eventually rmdir "$own"
+	eventually rmdir "$pod"
 	eventually rmdir "$other"
-	[[ $output != *'sleep 1322'* && $output == *'sleep 1323'* ]]
+	[[ $output != *'sleep 132'[24]* && $output == *'sleep 1323'* ]]
+}
+
+@test "the agent docker is told to kill its container once its stop has been cut short" {
+	script docker 'case $1 in' 'start) touch up ;;' 'stop) [ "$OCF_RESKEY_force_kill" = true ] || sleep 900; rm -f up ;;' \
+		'monitor) [ -e up ] || exit 7 ;;' 'esac'
+	start 'agent_name c' "agent_type ocf:$T/docker" 'agent_parameter image app'
+	await 'running*'
+	ask tell halted stop_ms=1500
+	await 'halted * ended*'
+	[ ! -e "$T/up" ]
 }
 
 @test "a mount point is refused that cannot be made below the immutable one of a former package" {

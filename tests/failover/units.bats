@@ -170,7 +170,8 @@ teardown_file() {
 @test "S11: a unit is refused whose command leaves it for a session" {
 	local command
 	for command in '/bin/su - postgres -c postgres' '/bin/sh -c "cd /; exec su app -c app"' '/sbin/runuser app -lc app' \
-		'/sbin/start-stop-daemon --start --exec /bin/su' '/usr/bin/sudo -u app -Hi app' '/usr/bin/systemd-run --scope app'; do
+		'/sbin/start-stop-daemon --start --exec /bin/su' '/usr/bin/sudo -u app -Hi app' '/usr/bin/systemd-run --scope app' \
+		'/sbin/runuser -l app -c "python3 -u app"' '/usr/bin/sudo -D /srv --chroot=/srv --login app' '@/bin/su app -c app'; do
 		unit leaver "ExecStart=$command"
 		inside systemctl daemon-reload
 		run -1 validate 'systemd_unit leaver'
@@ -186,7 +187,7 @@ teardown_file() {
 @test "S11: a container is refused that would outlast a kill" {
 	local command
 	for command in '/usr/bin/podman run --cgroups=no-conmon -d app' '/bin/sh -c "nm-online --quiet && docker compose up"' \
-		'/usr/bin/podman --root /srv run --cgroups=split app' \
+		'/usr/bin/podman --root /srv run --cgroups=split app' '@/usr/bin/podman web run app' \
 		'/usr/bin/systemd-nspawn -bD /srv' '/usr/bin/lxc-start -F -n x'; do
 		unit boxed "ExecStart=$command"
 		inside systemctl daemon-reload
@@ -200,6 +201,8 @@ teardown_file() {
 	validate 'service_name t' 'service_cmd "docker wait app"' 'service_name u' 'service_cmd "runner --user docker run"'
 	run -1 validate 'agent_name a' 'agent_type ocf:heartbeat:docker' 'agent_parameter run_opts --restart=always'
 	[[ $output == *'use agent_restart'* ]]
+	run -1 validate 'agent_name a' 'agent_type ocf:heartbeat:podman' 'agent_parameter reuse yes'
+	[[ $output == *'remove reuse'* ]]
 	run -1 validate 'service_name s' 'service_cmd "podman run --replace app"'
 	run -1 validate 'systemd_unit composed'
 	[[ $output == *'would outlast a kill'* ]]
