@@ -52,7 +52,10 @@ static int token_read(struct admin *admin, uint8_t key[STREAM_KEY_BYTES])
 				  strerror(errno));
 	if (invitation_key(token, key))
 		return ADMIN_FAIL(
-			admin, RC_CONFIG, "copy it from the node that invites, or say --token-file",
+			admin, RC_CONFIG,
+			given.token_path
+				? "copy it from the node that invites"
+				: "copy it from the node that invites, or say --token-file",
 			"that is no token: one has six groups of four letters and digits");
 	return 0;
 }

@@ -288,7 +288,8 @@ static void guards_advise(struct admin *admin, const struct package *package,
 			continue;
 		admin_say(admin, "warning",
 			  "warning: package %s gets no reservations: %s add to the cluster file "
-			  "%s\"GUARDED_DISK %s DISK\" for each disk of %s",
+			  "%s\"GUARDED_DISK %s DISK\" for each disk of %s, unless that "
+			  "cannot reserve, as beside the lock on one disk",
 			  package->name, risk, conf->disks_count ? "" : "a lock disk, and ",
 			  package->name, disk);
 		return;

@@ -197,7 +197,7 @@ static void loss_look(struct survey *survey, struct cluster_conf *conf, const js
 	/* A slow member is no worse than one that is down. */
 	survey_find(survey, has_slow_member(survey->cluster) ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
 		    "the whole cluster would stop",
-		    "see what is said of arbiters and nodes; holdfast quorum explain has the rules",
+		    "bring back the arbiter or node that is missing; see holdfast quorum explain",
 		    "the rest would have %s", forecast.why);
 }
 
