@@ -15,7 +15,7 @@
 #include "failover/keeper/unit.h"
 #include "host/clock.h"
 
-enum { EMPTY_MS = 3000, AGAIN_MS = 50, HALT_MS = 30000, LISTS_MAX = 8 };
+enum { EMPTY_MS = 3000, QUIET_MS = 2000, AGAIN_MS = 50, HALT_MS = 30000, LISTS_MAX = 8 };
 
 #define IN_USE "--property=ActiveState,ControlGroup,Job"
 #define OUT_OF_TURN "--job-mode=ignore-dependencies"
@@ -406,8 +406,12 @@ static int failure_reset(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 
-	if (unit_properties_show(name, "--property=ExecStop", shown, err))
+	if (unit_properties_show(name, "--property=ExecStop,Result", shown, err))
 		return err->rc;
+	if (strstr(shown, "\nResult=timeout\n"))
+		keeper_say("unit %s: systemd has killed it after a timeout; if its stop needs "
+			   "longer, raise TimeoutStopSec=",
+			   name);
 	if (has_failed_to_stop(shown))
 		keeper_say("unit %s: its ExecStop= has failed", name);
 	if (!undo_check(name, &(struct err){ 0 }))
@@ -423,6 +427,25 @@ static void stop_ask(const char *name, struct err *err)
 		systemctl("stop", "--no-block", name, NULL, err);
 	systemctl("stop", was_killed || is_shutting_down() ? OUT_OF_TURN : "--no-ask-password",
 		  name, NULL, err);
+}
+
+/* With KillMode=process or none, a unit is inactive while its daemon still saves its data. A signal may hurry that, so it comes
+ * late. The keeper's deadline ends this wait. */
+static void remains_await(const char *name, struct err *err)
+{
+	mono_t term_at = awake_after(QUIET_MS);
+	char shown[SHOWN_BYTES];
+
+	while (unit_properties_show(name, "--property=ActiveState,ControlGroup", shown, err) == 0 &&
+	       is_down(shown) && strstr(shown, "\nControlGroup=/")) {
+		if (mono_reached(awake_now(), term_at)) {
+			keeper_say("unit %s: its stop has left processes; they get SIGTERM", name);
+			systemctl("kill", "--signal=TERM", name, NULL, err);
+			systemctl("kill", "--signal=CONT", name, NULL, err);
+			term_at = MONO_NEVER;
+		}
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
 }
 
 int unit_name_stop(const char *name, struct err *err)
@@ -448,6 +471,10 @@ int unit_name_stop(const char *name, struct err *err)
 		if (!strstr(shown, "\nControlGroup=/"))
 			return strstr(shown, "\nActiveState=failed\n") ? failure_reset(name, err)
 								       : 0;
+		if (!was_killed) {
+			remains_await(name, err);
+			continue;
+		}
 		if (mono_reached(awake_now(), until))
 			return err_set(err, RC_STATE, "see systemctl status",
 				       "processes of %.100s are left", name);

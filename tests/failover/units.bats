@@ -421,6 +421,30 @@ teardown_file() {
 	is_gone 'sleep 1002'
 }
 
+@test "what a unit with KillMode=process has left may save its data, and is killed only at the deadline" {
+	script saver 'trap "sleep 0.5; touch saved; exit" TERM' 'touch ready' 'for _ in {1..900}; do sleep 0.1 || true; done'
+	unit saver "ExecStart=/bin/sh -c '$T/saver & exec sleep 1001'" KillMode=process
+	unit stubborn 'ExecStart=/bin/sh -c "env --ignore-signal=TERM sleep 1061 & exec sleep 1001"' KillMode=process
+	start 'systemd_unit saver'
+	await 'running*'
+	eventually test -e "$T/ready"
+	halt
+	[ -e "$T/saved" ]
+	start 'systemd_unit stubborn' 'unit_halt_timeout 3'
+	await 'running*'
+	eventually pid_of 'sleep 1061'
+	halt 'none halt timeout'
+	is_gone 'sleep 1061'
+}
+
+@test "the log tells when systemd has killed a unit" {
+	unit hurried 'ExecStart=/bin/sleep 1001' KillSignal=SIGCONT TimeoutStopSec=0.2
+	start 'systemd_unit hurried'
+	await 'running*'
+	halt
+	logged 'raise TimeoutStopSec='
+}
+
 @test "a unit that does not stop in time is killed" {
 	start 'systemd_unit deaf' 'unit_halt_timeout 0.2'
 	await 'running*'
