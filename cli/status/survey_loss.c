@@ -126,7 +126,8 @@ static void takeover_look(struct survey *survey, const char *name, struct foreca
 	else if (!has_power && !must_eject)
 		survey_find(survey, SURVEY_ADVICE,
 			    "that fails for a virtual machine that was only paused",
-			    "give it a fence device that works, or guard its data disks; see man "
+			    "give it a fence device that works, or guard data disks that can "
+			    "reserve; see man "
 			    "holdfast.conf",
 			    "only time would prove its end");
 }
