@@ -215,6 +215,20 @@ const char *turn_wait(void)
 		       : "the other nodes are asked whether they run a package by hand";
 }
 
+/* Has it guarded disks, or a package that it needs on this node, however indirectly? */
+static int rests_on_guard(unsigned p, uint8_t seen[PACKAGES_MAX])
+{
+	const struct package *package = packaged.world.packages[p];
+
+	seen[p] = 1;
+	FOR_EACH_PACKAGE (base, &packaged.world)
+		if (!seen[base] &&
+		    package_runs_with(package, packaged.world.packages[base]->name) &&
+		    rests_on_guard(base, seen))
+			return 1;
+	return package_guards(package, packaged.world.conf) != 0;
+}
+
 static void overdue_watch(const struct plan *plan)
 {
 	uint8_t waits[PACKAGES_MAX] = { 0 };
@@ -228,7 +242,7 @@ static void overdue_watch(const struct plan *plan)
 
 		/* S11: a dependant may use the guarded disks, so it ends before their release. */
 		if (!waits[p] || package->successor_halt_ms == UINT32_MAX ||
-		    package_guards(package, packaged.world.conf)) {
+		    rests_on_guard(p, (uint8_t[PACKAGES_MAX]){})) {
 			local->overdue_at = MONO_NEVER;
 			continue;
 		}

@@ -515,6 +515,18 @@ kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print
 	eventually story_is 'a finds nothing,b finds a,a finds b'
 }
 
+@test "S11: a lock is not released under an indirect dependant, whatever successor_halt_timeout says" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db --node a -- sleep 1000
+	on a holdfast package add middle --node a --set dependency_name=d --set 'dependency_condition=db = up' \
+		--set successor_halt_timeout=0 -- sleep 1000
+	on a holdfast package add top --node a --set dependency_name=d --set 'dependency_condition=middle = up' -- \
+		sh -c "trap 'sleep 2; exit' TERM; touch $PWD/ready; while :; do sleep 1; done"
+	eventually test -e ready
+	on a holdfast package stop --with-dependants db
+	[ "$(sed -nE 's/.*a: clusterd: package (.*) has stopped.*/\1/p' "$NODES/log" | paste -sd,)" = top,middle,db ]
+}
+
 @test "a node that stands still is ejected with one drain, and its writes fail" {
 	cluster 2 --packages --shared db --watchdog none
 	db_add
