@@ -487,6 +487,8 @@ static void order_take(struct keeper_core *core, const struct keep_event *event)
 	run->is_attaching |= returns;
 	run->resets = order->resets;
 	run->is_by_hand = order->is_by_hand;
+	if (order->wanted == COPY_PROMOTED && core->order.wanted != COPY_PROMOTED)
+		core->io_ended_at = core->now;
 	core->order = *order;
 }
 
@@ -494,10 +496,8 @@ static void order_take(struct keeper_core *core, const struct keep_event *event)
 static void lock_lost(struct keeper_core *core, const char *text)
 {
 	char why[KEEP_TEXT_BYTES];
-	int is_touched = 0;
+	const int is_touched = keep_has_begun(core);
 
-	for (unsigned i = 1; i <= core->count; i++)
-		is_touched |= core->items[i].is_touched;
 	core->lock = LOCK_LOST;
 	for (unsigned i = 1; i <= core->count; i++)
 		if (core->items[i].call == CALL_KILL && kind_is_script(keep_kind(core, i)))
@@ -547,7 +547,8 @@ static void wish_take(struct keeper_core *core, const struct keep_event *event)
 		return;
 	if (it->state == ITEM_DOWN)
 		keep_check_before(core, event->item);
-	it->has_started = 1;
+	/* S7: before the start has begun, no script has asked. Then it starts in its turn, after all waits. */
+	it->has_started |= core->run.phase != COPY_STARTING || keep_has_begun(core);
 	it->restarts = 0;
 	it->restarts_max = event->restarts < 0 ? keep_resource(core, event->item)->restarts
 					       : (unsigned)event->restarts;

@@ -7,7 +7,7 @@
  *
  * What always holds:
  *  - S5: nothing starts without the package's lock, nor before what it needs is proven.
- *  - S7: a package with a disk that no reservation guards starts only IO_DRAIN_TIME after the former copy has ended.
+ *  - S7: a package with a disk that no reservation guards starts, or is promoted, only IO_DRAIN_TIME after the former writer has ended.
  *  - S12: a program starts again only when all before it has passed a check since its end.
  *  - S12: an agent or a unit of a base restarts only when its dependants have stopped.
  *  - S11: a daemon that has left its control group in maintenance or a detach starts again inside it.

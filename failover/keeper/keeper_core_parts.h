@@ -69,6 +69,9 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 int keep_has_roles(const struct keeper_core *core, unsigned item);
 void keep_check_before(struct keeper_core *core, unsigned item);
 
+/* Has anything been started that has not stopped since? */
+int keep_has_begun(const struct keeper_core *core);
+
 /* Is a script starting, and behind it a file system, an agent or a unit that the item needs?
  * Then that script must not wait for the item. */
 int keep_waits_for_script(const struct keeper_core *core, unsigned item);

@@ -186,6 +186,14 @@ static int is_proven(struct keeper_core *core, unsigned item)
 	return !lacks;
 }
 
+int keep_has_begun(const struct keeper_core *core)
+{
+	for (unsigned i = 1; i <= core->count; i++)
+		if (core->items[i].is_touched)
+			return 1;
+	return 0;
+}
+
 /* Does it use a disk that no reservation guards? An agent such as ZFS may, and so may whatever needs takeover_proof all. */
 static int has_open_disk(const struct keeper_core *core)
 {
@@ -206,12 +214,10 @@ static int has_open_disk(const struct keeper_core *core)
  *  1. A keeper begins after the former copy has halted, or its node was lost. So the wait counts from then.
  *  2. The proof of a lost node's end includes its own drain.
  *  3. A `lock run` or a lost node may release the lock later. Then the wait counts from the grant; it always does for a guarded
- *     disk that cannot reserve. */
+ *     disk that cannot reserve.
+ *  4. A promotion is ordered after the former writer was demoted. It waits likewise, from that order. */
 static int awaits_late_writes(struct keeper_core *core)
 {
-	for (unsigned i = 1; i <= core->count; i++)
-		if (core->items[i].is_touched)
-			return 0;
 	if (!has_open_disk(core) ||
 	    keep_is_due(core, mono_add_ms(core->io_ended_at, core->io_drain_ms)))
 		return 0;
@@ -334,7 +340,12 @@ static void start_time_look(struct keeper_core *core)
 
 /* ---- running ---- */
 
-/* Does a restart of `item` rely on `earlier`? What has not begun yet counts only if it may be a mount: an address may be
+static int is_storage(enum resource_kind kind)
+{
+	return kind == RESOURCE_VOLUMES || kind == RESOURCE_FILE_SYSTEM;
+}
+
+/* Does a restart of `item` rely on `earlier`? What has not begun yet counts only if it may be storage: an address may be
  * deferred, and a script may call cmrunserv. */
 static int relies_on(const struct keeper_core *core, unsigned item, unsigned earlier)
 {
@@ -342,7 +353,7 @@ static int relies_on(const struct keeper_core *core, unsigned item, unsigned ear
 	const enum resource_kind kind = keep_kind(core, earlier);
 
 	return !kind_is_device(keep_kind(core, item)) && !kind_is_script(kind) && !it->is_off &&
-	       (it->has_started || it->call || it->cannot_defer || kind == RESOURCE_FILE_SYSTEM ||
+	       (it->has_started || it->call || it->cannot_defer || is_storage(kind) ||
 		restarts_what_follows(core, earlier));
 }
 
@@ -354,7 +365,7 @@ int keep_waits_for_script(const struct keeper_core *core, unsigned item)
 		has_script |= kind_is_script(keep_kind(core, i)) &&
 			      core->items[i].call == CALL_START;
 		if (has_script &&
-		    (keep_kind(core, i) == RESOURCE_FILE_SYSTEM || restarts_what_follows(core, i)))
+		    (is_storage(keep_kind(core, i)) || restarts_what_follows(core, i)))
 			return 1;
 	}
 	return 0;
@@ -478,8 +489,8 @@ static void role_on(struct keeper_core *core)
 
 	if (i && core->items[i].state == ITEM_UP && !core->items[i].call &&
 	    !is_in_restart(core, i) &&
-	    (!promotes ||
-	     (!core->items[i].is_role_unsure && !awaits_lease(core, i) && is_proven(core, i))))
+	    (!promotes || (!core->items[i].is_role_unsure && !awaits_lease(core, i) &&
+			   is_proven(core, i) && !awaits_late_writes(core))))
 		keep_call(core, i, promotes ? CALL_PROMOTE : CALL_DEMOTE);
 }
 
@@ -549,7 +560,8 @@ void keep_run_on(struct keeper_core *core)
 		return;
 	}
 	run->is_attaching &= is_detached;
-	if (run->phase == COPY_STARTING && (awaits_late_writes(core) || !start_on(core))) {
+	if (run->phase == COPY_STARTING &&
+	    ((!keep_has_begun(core) && awaits_late_writes(core)) || !start_on(core))) {
 		start_time_look(core);
 		return;
 	}

@@ -289,9 +289,48 @@ static void a_disk_without_a_reservation_waits_for_late_writes(void **)
 	}
 }
 
+static void a_promotion_waits_for_late_writes(void **)
+{
+	running("package_type promotable\n" AGENT, 0);
+	core.io_drain_ms = 5000;
+	THEN(after(1000), "");
+	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "[promoting]");
+	THEN(after(4999), "");
+	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "");
+	THEN(after(1), "promote1");
+}
+
+static void cmrunserv_skips_no_wait_for_late_writes(void **)
+{
+	begin("takeover_proof all\n" SCRIPT SERVICE, 0, PROVEN_ALL);
+	core.io_drain_ms = 5000;
+	THEN(LOCK(LOCK_HELD), "");
+	THEN(step((struct keep_event){ .kind = KEEP_WISH, .item = 2, .is_to_run = 1, .wish = 7 }),
+	     "");
+	THEN(after(4999), "");
+	THEN(after(1), "start1");
+	THEN(DONE(1), "start2");
+	THEN(DONE(2), "[running]");
+	assert_int_equal(core.items[2].wish_done, 7);
+}
+
+static void cmrunserv_of_a_script_waits_for_the_volumes(void **)
+{
+	begin("external_pre_script /e\nvg v\n" SERVICE, 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(step((struct keep_event){ .kind = KEEP_WISH, .item = 3, .is_to_run = 1, .wish = 7 }),
+	     "");
+	assert_int_equal(core.items[3].wish_done, 7);
+	THEN(DONE(1), "start2");
+	THEN(DONE(2), "start3");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_promotion_waits_for_late_writes),
+		cmocka_unit_test(cmrunserv_skips_no_wait_for_late_writes),
+		cmocka_unit_test(cmrunserv_of_a_script_waits_for_the_volumes),
 		cmocka_unit_test(a_disk_without_a_reservation_waits_for_late_writes),
 		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
 		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
