@@ -378,6 +378,7 @@ static int call_prepare(const struct keeper *keeper, const struct keeper_core *c
  * The next keeper has its own, so it spares a start that it has not forked. */
 static volatile char *tried;
 static unsigned own_item; /* in a call */
+static mono_t own_until;  /* likewise */
 
 static void tried_set(unsigned item, int is_so)
 {
@@ -391,6 +392,11 @@ static void tried_set(unsigned item, int is_so)
 int call_is_unprepared(unsigned item)
 {
 	return !tried || tried == MAP_FAILED || !tried[item];
+}
+
+int64_t call_left_ms(void)
+{
+	return mono_left_ms(awake_now(), own_until);
 }
 
 void call_try_begins(void)
@@ -505,6 +511,7 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 	} else if (group_begin(&err) == 0) {
 		struct keeper own = *keeper;
 
+		own_until = call_until(core, it);
 		own.may_wait = it->call == CALL_STOP && keep_may_drain(core);
 		result.outcome = item ? call_make(&own, core, item, &err)
 				      : package_clear(keeper, core, &err);

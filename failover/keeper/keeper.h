@@ -195,6 +195,9 @@ int call_is_unprepared(unsigned item);
 /* A driver says that it runs an agent's start, fsck or mount now. What has failed before that never fails fast. */
 void call_try_begins(void);
 
+/* In a call: the time until the keeper cuts it short, as that stood at its beginning. INT64_MAX: never. */
+int64_t call_left_ms(void);
+
 /* SIGKILL to all processes of the package, also to those of its units. It does not wait. */
 void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core);
 

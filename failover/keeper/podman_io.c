@@ -58,6 +58,7 @@ struct started {
 static void member_look(pid_t pid, void *context)
 {
 	struct started *it = context;
+	const size_t used = strlen(it->lines);
 	char text[GROUPS_BYTES], own[GROUPS_BYTES];
 
 	/* The first container of a machine starts it for all. It holds nothing of the package. */
@@ -73,8 +74,8 @@ static void member_look(pid_t pid, void *context)
 		/* This node may be a container itself. */
 		if (strstr(groups_read(getpid(), own), line))
 			continue;
-		if (!strstr(it->lines, line) && strlen(it->lines) + strlen(line) < sizeof it->lines)
-			strcat(it->lines, line);
+		if (!strstr(it->lines, line) && used + strlen(line) < sizeof it->lines)
+			memcpy(it->lines + used, line, strlen(line) + 1);
 		return;
 	}
 }

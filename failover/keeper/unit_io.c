@@ -7,6 +7,7 @@
  */
 #include <fnmatch.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "failover/client/awake_io.h"
@@ -430,14 +431,24 @@ static void stop_ask(const char *name, struct err *err)
 }
 
 /* With KillMode=process or none, a unit is inactive while its daemon still saves its data. A signal may hurry that, so it comes
- * late. The keeper's deadline ends this wait. */
+ * late. The last quarter of the call's time is for the kill: a stop that times out may cost the node. */
 static void remains_await(const char *name, struct err *err)
 {
-	mono_t term_at = awake_after(QUIET_MS);
+	static mono_t kill_at; /* for all units of this call */
 	char shown[SHOWN_BYTES];
+	mono_t term_at;
 
+	if (!kill_at.ns)
+		kill_at = awake_after(MIN(call_left_ms(), INT32_MAX) / 4 * 3);
+	term_at = awake_after(MIN(QUIET_MS, mono_left_ms(awake_now(), kill_at) / 2));
 	while (unit_properties_show(name, "--property=ActiveState,ControlGroup", shown, err) == 0 &&
 	       is_down(shown) && strstr(shown, "\nControlGroup=/")) {
+		if (mono_reached(awake_now(), kill_at)) {
+			keeper_say("unit %s: what its stop has left is killed; if it needs longer, "
+				   "raise unit_halt_timeout",
+				   name);
+			return;
+		}
 		if (mono_reached(awake_now(), term_at)) {
 			keeper_say("unit %s: its stop has left processes; they get SIGTERM", name);
 			systemctl("kill", "--signal=TERM", name, NULL, err);
@@ -451,6 +462,7 @@ static void remains_await(const char *name, struct err *err)
 int unit_name_stop(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
+	int may_wait = !was_killed;
 	mono_t until;
 
 	stop_ask(name, err);
@@ -471,8 +483,10 @@ int unit_name_stop(const char *name, struct err *err)
 		if (!strstr(shown, "\nControlGroup=/"))
 			return strstr(shown, "\nActiveState=failed\n") ? failure_reset(name, err)
 								       : 0;
-		if (!was_killed) {
+		if (may_wait) {
 			remains_await(name, err);
+			may_wait = 0;
+			until = awake_after(EMPTY_MS);
 			continue;
 		}
 		if (mono_reached(awake_now(), until))

@@ -68,6 +68,26 @@ load disks
 	story_is 'a starts,a refused'
 }
 
+@test "S7: the wait for late writes begins anew when a lock run has released the lock" {
+	local released
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	must a apply "\"text\":$(sed '/GUARDED_DISK/d; /IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME 3s' "$NODES/cluster.conf" | jq -Rs .)"
+	eventually on b grep -q 'IO_DRAIN_TIME 3s' /var/lib/holdfast/cluster.conf
+	on a holdfast lock run --wait 60 db -- sh -c "touch $PWD/held; until [ -e $PWD/go ]; do sleep 0.1; done" 3>&- &
+	eventually test -e held
+	printf '%s\n' 'package_name db' 'node_name b' 'fs_name /dev/shared/db' 'fs_directory /run/db' 'service_name s' \
+		"service_cmd \"date +%s%3N >$PWD/started; exec sleep 1000\"" >db.conf
+	must b package-apply "\"texts\":[$(jq -Rs . db.conf)]"
+	awaits_lock() { [[ $(on b holdfast package why db) == *'is held by'* ]]; }
+	eventually awaits_lock
+	sleep 3
+	released=$(date +%s%3N)
+	touch go
+	eventually test -s started
+	# Load only makes it longer.
+	(($(<started) - released >= 3000))
+}
+
 @test "a package that halts while lockd is away gives up its lock" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	db_add
@@ -518,13 +538,14 @@ kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print
 @test "S11: a lock is not released under an indirect dependant, whatever successor_halt_timeout says" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	on a holdfast package add db --node a -- sleep 1000
-	on a holdfast package add middle --node a --set dependency_name=d --set 'dependency_condition=db = up' \
+	on a holdfast package add lower --node a --set dependency_name=d --set 'dependency_condition=db = up' -- sleep 1000
+	on a holdfast package add middle --node a --set dependency_name=d --set 'dependency_condition=lower = up' \
 		--set successor_halt_timeout=0 -- sleep 1000
 	on a holdfast package add top --node a --set dependency_name=d --set 'dependency_condition=middle = up' -- \
 		sh -c "trap 'sleep 2; exit' TERM; touch $PWD/ready; while :; do sleep 1; done"
 	eventually test -e ready
 	on a holdfast package stop --with-dependants db
-	[ "$(sed -nE 's/.*a: clusterd: package (.*) has stopped.*/\1/p' "$NODES/log" | paste -sd,)" = top,middle,db ]
+	[ "$(sed -nE 's/.*a: clusterd: package (.*) has stopped.*/\1/p' "$NODES/log" | paste -sd,)" = top,middle,lower,db ]
 }
 
 @test "a node that stands still is ejected with one drain, and its writes fail" {

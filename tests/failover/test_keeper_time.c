@@ -314,6 +314,18 @@ static void cmrunserv_skips_no_wait_for_late_writes(void **)
 	assert_int_equal(core.items[2].wish_done, 7);
 }
 
+static void cmrunserv_skips_no_proof(void **)
+{
+	begin(SCRIPT SERVICE, 1, 0);
+	core.needs[1] = 0;
+	core.needs[2] = PROVEN_PROCESSES;
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(step((struct keep_event){ .kind = KEEP_WISH, .item = 2, .is_to_run = 1, .wish = 7 }),
+	     "");
+	THEN(DONE(1), "");
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "start2");
+}
+
 static void cmrunserv_of_a_script_waits_for_the_volumes(void **)
 {
 	begin("external_pre_script /e\nvg v\n" SERVICE, 1, PROVEN_ALL);
@@ -328,6 +340,7 @@ static void cmrunserv_of_a_script_waits_for_the_volumes(void **)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(cmrunserv_skips_no_proof),
 		cmocka_unit_test(a_promotion_waits_for_late_writes),
 		cmocka_unit_test(cmrunserv_skips_no_wait_for_late_writes),
 		cmocka_unit_test(cmrunserv_of_a_script_waits_for_the_volumes),

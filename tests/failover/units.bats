@@ -421,7 +421,7 @@ teardown_file() {
 	is_gone 'sleep 1002'
 }
 
-@test "what a unit with KillMode=process has left may save its data, and is killed only at the deadline" {
+@test "what a unit with KillMode=process has left may save its data, and its kill fails no halt" {
 	script saver 'trap "sleep 0.5; touch saved; exit" TERM' 'touch ready' 'for _ in {1..900}; do sleep 0.1 || true; done'
 	unit saver "ExecStart=/bin/sh -c '$T/saver & exec sleep 1001'" KillMode=process
 	unit stubborn 'ExecStart=/bin/sh -c "env --ignore-signal=TERM sleep 1061 & exec sleep 1001"' KillMode=process
@@ -430,10 +430,11 @@ teardown_file() {
 	eventually test -e "$T/ready"
 	halt
 	[ -e "$T/saved" ]
-	start 'systemd_unit stubborn' 'unit_halt_timeout 3'
+	start 'systemd_unit stubborn' 'unit_halt_timeout 20'
 	await 'running*'
 	eventually pid_of 'sleep 1061'
-	halt 'none halt timeout'
+	halt
+	logged 'raise unit_halt_timeout'
 	is_gone 'sleep 1061'
 }
 
