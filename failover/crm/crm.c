@@ -197,6 +197,10 @@ static void attribute_options_read(int argc, char **argv)
 			given.resource = optarg;
 		given.is_promotion |= letter == 'p';
 		given.deletes |= letter == 'D';
+		if (letter == 'G') {
+			given.value = NULL;
+			given.deletes = 0;
+		}
 		given.is_quiet |= letter == 'q' || letter == 'Q';
 		given.is_utilization |= letter == 'z';
 	}
