@@ -3,7 +3,7 @@
  * unit_io.c - the driver of systemd units. Caller: call_io.c.
  *
  * Their processes are in systemd's control groups, not in ours. S11: a unit has stopped only when it is inactive and
- * systemd has removed its group, which it does once that is empty. Its permit goes first, so nothing can start it again.
+ * its group is gone or empty. Its permit goes first, so nothing can start it again.
  */
 #include <fnmatch.h>
 #include <string.h>
@@ -15,8 +15,16 @@
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
 #include "host/clock.h"
+#include "host/file.h"
 
-enum { EMPTY_MS = 3000, QUIET_MS = 2000, AGAIN_MS = 50, HALT_MS = 30000, LISTS_MAX = 8 };
+enum {
+	EMPTY_MS = 3000,
+	QUIET_MS = 2000,
+	AGAIN_MS = 50,
+	HALT_MS = 30000,
+	STRAY_HALT_MS = 90000,
+	LISTS_MAX = 8
+};
 
 #define IN_USE "--property=ActiveState,ControlGroup,Job"
 #define OUT_OF_TURN "--job-mode=ignore-dependencies"
@@ -34,6 +42,28 @@ static int is_down(const char *shown)
 	return strlen(shown) + 2 < SHOWN_BYTES;
 }
 
+static int is_seen_empty(const char *root, const char *group)
+{
+	char path[PATH_MAX], events[128];
+
+	snprintf(path, sizeof path, "%s%.*s/cgroup.events", root, (int)strcspn(group, "\n"), group);
+	return file_read(path, events, sizeof events) > 0 && strstr(events, "populated 0\n");
+}
+
+/* Of any of them. `systemctl set-property` gives an inactive unit an empty group. S1: one that cannot be read may have some. */
+static int has_processes(const char *shown)
+{
+	static const char key[] = "\nControlGroup=";
+
+	for (const char *at = shown; (at = strstr(at, key));) {
+		at += strlen(key);
+		if (*at == '/' && !is_seen_empty("/sys/fs/cgroup", at) &&
+		    !is_seen_empty("/sys/fs/cgroup/unified", at))
+			return 1;
+	}
+	return 0;
+}
+
 /* Is any of them active, with processes, or waiting to start? */
 static int is_in_use(const char *shown)
 {
@@ -42,7 +72,7 @@ static int is_in_use(const char *shown)
 	for (const char *at = shown; (at = strstr(at, key)); at++)
 		if (at[strlen(key)] != '\n')
 			return 1;
-	return !is_down(shown) || strstr(shown, "\nControlGroup=/");
+	return !is_down(shown) || has_processes(shown);
 }
 
 /* A timer has no link, nor has a service that waits for its Restart=. */
@@ -420,12 +450,38 @@ static int failure_reset(const char *name, struct err *err)
 	return 0;
 }
 
+/* Of the unit that is being stopped, and for all its parts. The start of a mount, which stops strays, has no deadline. */
+static uint32_t halt_ms = STRAY_HALT_MS;
+static mono_t kill_at; /* 0: nothing of it was left so far */
+
+/* systemd may have none either. */
+static void stop_in_time(const char *name, struct err *err)
+{
+	const mono_t until = awake_after(halt_ms);
+	char shown[SHOWN_BYTES];
+
+	systemctl("stop", "--no-block", name, NULL, err);
+	while (unit_properties_show(name, "--property=ActiveState", shown, err) == 0 &&
+	       !is_down(shown)) {
+		if (mono_reached(awake_now(), until)) {
+			keeper_say(
+				"unit %s: has not stopped within unit_halt_timeout, and is killed",
+				name);
+			name_kill(name, err);
+			return;
+		}
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+}
+
 /* A stop waits for that of each unit that is ordered after it. At a shutdown holdfast-handover.service is one, and waits for us.
  * After a kill there is no time for any; but only an ordinary stop reaches the parts that refuse ours. */
 static void stop_ask(const char *name, struct err *err)
 {
 	if (was_killed)
 		systemctl("stop", "--no-block", name, NULL, err);
+	else if (call_left_ms() == INT64_MAX && !is_shutting_down())
+		stop_in_time(name, err);
 	systemctl("stop", was_killed || is_shutting_down() ? OUT_OF_TURN : "--no-ask-password",
 		  name, NULL, err);
 }
@@ -434,15 +490,14 @@ static void stop_ask(const char *name, struct err *err)
  * late. The last quarter of the call's time is for the kill: a stop that times out may cost the node. */
 static void remains_await(const char *name, struct err *err)
 {
-	static mono_t kill_at; /* for all units of this call */
 	char shown[SHOWN_BYTES];
 	mono_t term_at;
 
 	if (!kill_at.ns)
-		kill_at = awake_after(MIN(call_left_ms(), INT32_MAX) / 4 * 3);
+		kill_at = awake_after(MIN(call_left_ms(), halt_ms) / 4 * 3);
 	term_at = awake_after(MIN(QUIET_MS, mono_left_ms(awake_now(), kill_at) / 2));
 	while (unit_properties_show(name, "--property=ActiveState,ControlGroup", shown, err) == 0 &&
-	       is_down(shown) && strstr(shown, "\nControlGroup=/")) {
+	       is_down(shown) && has_processes(shown)) {
 		if (mono_reached(awake_now(), kill_at)) {
 			keeper_say("unit %s: what its stop has left is killed; if it needs longer, "
 				   "raise unit_halt_timeout",
@@ -480,7 +535,7 @@ int unit_name_stop(const char *name, struct err *err)
 		if (!is_down(shown))
 			return err_set(err, RC_STATE, "see systemctl status",
 				       "%.100s is still active", name);
-		if (!strstr(shown, "\nControlGroup=/"))
+		if (!has_processes(shown))
 			return strstr(shown, "\nActiveState=failed\n") ? failure_reset(name, err)
 								       : 0;
 		if (may_wait) {
@@ -569,6 +624,8 @@ static int starters_stop(const struct keeper *keeper, const struct resource *uni
 /* S11: a part may come into being during the stop, as with a new connection. The second round knows it. */
 static int alone_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
+	halt_ms = unit->halt_ms;
+	kill_at.ns = 0;
 	watch_renew(keeper, unit);
 	for (int round = 0; round < 2; round++) {
 		if (starters_stop(keeper, unit, err) ||

@@ -85,6 +85,15 @@ reboots() {
 	whole a b
 }
 
+@test "the empty control group that set-property makes on a standby holds up no move" {
+	printf '%s\n' '[Unit]' After=front.service '[Service]' 'ExecStart=/bin/sleep 902' >"$NODES/b/units/follower.service"
+	on b sh -ec 'systemctl daemon-reload; systemctl start follower; systemctl set-property --runtime front TasksMax=500'
+	[[ $(on b systemctl show -p ControlGroup front) == *=/* ]]
+	on a holdfast package move db b
+	run ! grep 'front.*before its turn' "$NODES/b/state/packages/db.log"
+	on b systemctl stop follower
+}
+
 @test "no user can list a folder in which the daemons make files" {
 	[ -z "$(on a find /run/holdfast /var/lib/holdfast/ ! -path /run/holdfast -type d -perm /044 | tee /dev/stderr)" ]
 }

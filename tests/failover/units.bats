@@ -438,6 +438,30 @@ teardown_file() {
 	is_gone 'sleep 1061'
 }
 
+@test "so is what a stray has left, though the start of a mount has no deadline" {
+	unit strayed 'ExecStart=/bin/sh -c "env --ignore-signal=TERM sleep 1062 & exec sleep 1001"' KillMode=process
+	inside systemctl start strayed
+	eventually pid_of 'sleep 1062'
+	local stray
+	stray=$(pid_of 'sleep 1062')
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory /run/$P" 'systemd_unit strayed' 'unit_halt_timeout 1'
+	await 'running*'
+	run ! inside kill -0 "$stray"
+	inside pkill -KILL -xf 'sleep 1062' || true
+	ask tell halted
+	await 'halted * ended*'
+}
+
+@test "so is a stray whose stop has no deadline in systemd either" {
+	unit endless 'ExecStart=/bin/sleep 1063' KillSignal=SIGCONT TimeoutStopSec=infinity
+	inside systemctl start endless
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory /run/$P" 'systemd_unit endless' 'unit_halt_timeout 1'
+	await 'running*'
+	logged 'has not stopped within unit_halt_timeout'
+	ask tell halted
+	await 'halted * ended*'
+}
+
 @test "the log tells when systemd has killed a unit" {
 	unit hurried 'ExecStart=/bin/sleep 1001' KillSignal=SIGCONT TimeoutStopSec=0.2
 	start 'systemd_unit hurried'
