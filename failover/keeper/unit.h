@@ -16,16 +16,32 @@ enum { SHOWN_BYTES = 32768 };
 /* The end of the pattern that stands for the services of a socket's connections. */
 #define CONNECTIONS "@[0-9]*.service"
 
-/* ---- unit_io.c ---- */
+#define OUT_OF_TURN "--job-mode=ignore-dependencies"
 
-/* These leave its parts alone. RC_BUSY: it is active, has processes, or waits to start. */
+/* ---- unit_name_io.c: a unit without its parts ---- */
+
+/* Of what `systemctl show` says with this option. It may tell of many units, for a pattern. S1: what was cut off may be active. */
+#define IN_USE "--property=ActiveState,ControlGroup,Job"
+int unit_is_down(const char *shown);   /* all of them */
+int unit_is_active(const char *shown); /* any */
+int unit_is_in_use(const char *shown); /* any is not down, has processes, or waits to start */
+
+int systemd_is_shutting_down(void);
+
+/* RC_BUSY: it is active, has processes, or waits to start. */
 int unit_name_probe(const char *name, struct err *err);
+
+/* Before the stops of a unit and its parts: its unit_halt_timeout. */
+void unit_name_stop_begin(uint32_t ms);
 
 /* 0: it is inactive, and its processes are gone. */
 int unit_name_stop(const char *name, struct err *err);
 
 /* A stop should follow in this process. */
 int unit_name_kill(const char *name, struct err *err);
+
+/* The same after that, for a unit that comes later in the package. It spares one whose ExecStop= may be under way. */
+int unit_name_later_kill(const char *name, struct err *err);
 
 /* ---- unit_stray_io.c: a unit with its triggers, as far as no package runs them. NULL passes, and so does all without systemd. ---- */
 

@@ -7,7 +7,6 @@
  */
 #include <fnmatch.h>
 #include <string.h>
-#include <sys/param.h>
 #include <unistd.h>
 
 #include "failover/client/awake_io.h"
@@ -15,103 +14,8 @@
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
 #include "host/clock.h"
-#include "host/file.h"
 
-enum {
-	EMPTY_MS = 3000,
-	QUIET_MS = 2000,
-	AGAIN_MS = 50,
-	HALT_MS = 30000,
-	STRAY_HALT_MS = 90000,
-	LISTS_MAX = 8
-};
-
-#define IN_USE "--property=ActiveState,ControlGroup,Job"
-#define OUT_OF_TURN "--job-mode=ignore-dependencies"
-
-/* Of all units that a pattern has matched. S1: what was cut off may be active. */
-static int is_down(const char *shown)
-{
-	static const char key[] = "\nActiveState=";
-
-	for (const char *at = shown; (at = strstr(at, key));) {
-		at += strlen(key);
-		if (strncmp(at, "inactive\n", 9) != 0 && strncmp(at, "failed\n", 7) != 0)
-			return 0;
-	}
-	return strlen(shown) + 2 < SHOWN_BYTES;
-}
-
-static int is_seen_empty(const char *root, const char *group)
-{
-	char path[PATH_MAX], events[128];
-
-	snprintf(path, sizeof path, "%s%.*s/cgroup.events", root, (int)strcspn(group, "\n"), group);
-	return file_read(path, events, sizeof events) > 0 && strstr(events, "populated 0\n");
-}
-
-/* Of any of them. `systemctl set-property` gives an inactive unit an empty group. S1: one that cannot be read may have some. */
-static int has_processes(const char *shown)
-{
-	static const char key[] = "\nControlGroup=";
-
-	for (const char *at = shown; (at = strstr(at, key));) {
-		at += strlen(key);
-		if (*at == '/' && !is_seen_empty("/sys/fs/cgroup", at) &&
-		    !is_seen_empty("/sys/fs/cgroup/unified", at))
-			return 1;
-	}
-	return 0;
-}
-
-/* Is any of them active, with processes, or waiting to start? */
-static int is_in_use(const char *shown)
-{
-	static const char key[] = "\nJob=";
-
-	for (const char *at = shown; (at = strstr(at, key)); at++)
-		if (at[strlen(key)] != '\n')
-			return 1;
-	return !is_down(shown) || has_processes(shown);
-}
-
-/* A timer has no link, nor has a service that waits for its Restart=. */
-int unit_name_probe(const char *name, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-
-	if (!unit_is_seen_active(name)) {
-		if (unit_properties_show(name, IN_USE, shown, err))
-			return err->rc;
-		if (!is_in_use(shown))
-			return 0;
-	}
-	return err_set(err, RC_BUSY, "stop it there with systemctl disable --now",
-		       "unit %.100s is active", name);
-}
-
-static int is_active(const char *shown)
-{
-	return strstr(shown, "\nActiveState=active\n") != NULL;
-}
-
-static int remains_after_exit(const char *shown)
-{
-	return strstr(shown, "\nRemainAfterExit=yes\n") != NULL;
-}
-
-/* Each command of ExecStop= has a line that ends with how it has ended, or with "code=(null)" if it has not run. */
-static int has_failed_to_stop(const char *shown)
-{
-	static const char key[] = " ; code=";
-
-	for (const char *at = shown; (at = strstr(at, key));) {
-		at += strlen(key);
-		if (strncmp(at, "(null)", 6) != 0 && strncmp(at, "exited ; status=0", 17) != 0)
-			return 1;
-	}
-	return 0;
-}
+enum { AGAIN_MS = 50, HALT_MS = 30000, LISTS_MAX = 8 };
 
 /* The stop of a later unit may have stopped this trigger. Then that one's check tells, and its start starts both.
  * Its stop begins with its permit. Its start may have ended meanwhile, so the trigger is asked once more. */
@@ -125,9 +29,9 @@ static int is_down_with_later(const struct keeper *keeper, const struct resource
 	for (const struct resource *it = unit + 1; it < resources_end(keeper); it++)
 		if (it->kind == RESOURCE_UNIT &&
 		    (!permit_is_given(it->name) ||
-		     (unit_show(it->name, shown, &ignored) == 0 && !is_active(shown))))
+		     (unit_show(it->name, shown, &ignored) == 0 && !unit_is_active(shown))))
 			return 1;
-	return unit_show(unit->name, shown, &ignored) == 0 && !is_down(shown);
+	return unit_show(unit->name, shown, &ignored) == 0 && !unit_is_down(shown);
 }
 
 static int unit_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
@@ -139,13 +43,13 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 	if (strstr(shown, "\nSubState=auto-restart"))
 		return err_set(err, RC_STATE, "see systemctl status",
 			       "it has ended, and waits for its Restart=");
-	if (is_active(shown) || strstr(shown, "\nActiveState=reloading\n"))
+	if (unit_is_active(shown) || strstr(shown, "\nActiveState=reloading\n"))
 		return 0;
 	if (strstr(shown, "\nActiveState=deactivating\n") && strstr(shown, "\nJob=\n"))
 		return err_set(err, RC_STATE, "see systemctl status",
 			       "it is not active: it has ended by itself");
 	/* Somebody restarts it, as an upgrade does. That is no failure yet, but what it mounts may be gone. */
-	if (!is_down(shown) || !strstr(shown, "\nJob=\n")) {
+	if (!unit_is_down(shown) || !strstr(shown, "\nJob=\n")) {
 		err_set(err, RC_STATE, "see systemctl list-jobs", "systemd is still restarting it");
 		return CHECK_UNREACHED;
 	}
@@ -166,7 +70,7 @@ static int named_triggers_start(const struct keeper *keeper, const struct resour
 		if (it->kind != RESOURCE_UNIT || !unit_is_trigger(it->name))
 			continue;
 		if (unit_show(it->name, shown, err) ||
-		    (is_down(shown) &&
+		    (unit_is_down(shown) &&
 		     systemctl("start", "--no-ask-password", it->name, NULL, err)))
 			return RC_STATE;
 	}
@@ -183,7 +87,7 @@ static void trigger_restore(const struct keeper *keeper, const struct resource *
 	struct names names;
 	struct err why;
 
-	if (unit_show(trigger, shown, &why) || !is_down(shown))
+	if (unit_show(trigger, shown, &why) || !unit_is_down(shown))
 		return;
 	FOR_EACH_NAME (name, &names, shown, "\nWantedBy=") {
 		if ((unit_named(keeper, name) ?: unit) < unit) {
@@ -191,7 +95,7 @@ static void trigger_restore(const struct keeper *keeper, const struct resource *
 				keeper_say("unit %s: stays off: %s", trigger, why.text);
 			return;
 		}
-		if (unit_show(name, shown, &why) == 0 && is_active(shown))
+		if (unit_show(name, shown, &why) == 0 && unit_is_active(shown))
 			other = name;
 	}
 	if (other)
@@ -234,16 +138,6 @@ static int permits_withdraw(const struct keeper *keeper, const struct resource *
 	return 0;
 }
 
-static int is_shutting_down(void)
-{
-	const char *const argv[] = { "systemctl", "is-system-running", NULL };
-	char state[32] = "";
-	struct err ignored;
-
-	keeper_run(argv, state, sizeof state, &ignored);
-	return strcmp(state, "stopping\n") == 0;
-}
-
 /* Into the package's log. */
 static void journal_quote(const char *name)
 {
@@ -265,7 +159,7 @@ static int parts_probe(const struct keeper *keeper, const struct resource *unit,
 
 	json_object_foreach (parts, name, value) {
 		rc = rc ?: unit_properties_show(name, IN_USE, shown, err);
-		if (!rc && is_in_use(shown))
+		if (!rc && unit_is_in_use(shown))
 			rc = err_set(err, RC_BUSY, "see systemctl status",
 				     "its part %.100s is active", name);
 	}
@@ -280,7 +174,7 @@ static int whole_probe(const struct keeper *keeper, const struct resource *unit,
 
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
-	if (is_in_use(shown))
+	if (unit_is_in_use(shown))
 		return err_set(err, RC_BUSY, "see systemctl status", "is active");
 	return parts_probe(keeper, unit, err);
 }
@@ -353,23 +247,9 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	else
 		triggers_restore(keeper, unit, 0);
 	/* A shutdown cancels each start. That is no failure: the halt of the node is on its way, and ends this call. */
-	if (rc && is_shutting_down())
+	if (rc && systemd_is_shutting_down())
 		clock_sleep_until(mono_add_ms(clock_now(), HALT_MS));
 	return rc;
-}
-
-/* A stop keeps Restart= from bringing it back. But a unit that remains after its exit has done what only its ExecStop= undoes,
- * and that must not be killed as soon as it has begun. */
-static int name_kill(const char *name, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-
-	systemctl("kill", "--signal=KILL", name, NULL, err);
-	if (unit_properties_show(name, "--property=RemainAfterExit,ActiveState", shown, err) == 0 &&
-	    !strchr(name, '*') && remains_after_exit(shown) && is_active(shown))
-		return 0;
-	systemctl("stop", "--no-block", name, NULL, err);
-	return systemctl("kill", "--signal=KILL", name, NULL, err);
 }
 
 /* S11: systemctl does not wait for its parts. A list that is too long gets shorter as they end. */
@@ -399,164 +279,21 @@ static int whole_end(const struct keeper *keeper, const struct resource *unit,
 	return rc;
 }
 
-/* The ExecStop= of a later one may be under way. */
-static int later_kill(const char *name, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-
-	if (unit_properties_show(name, IN_USE ",RemainAfterExit", shown, err))
-		return err->rc;
-	if (is_in_use(shown) && !remains_after_exit(shown))
-		name_kill(name, err);
-	return 0;
-}
-
-/* In this child a stop follows the kill. */
-static int was_killed;
-
 static int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	int rc = 0;
 
-	was_killed = 1;
 	permits_withdraw(keeper, unit, err);
 	/* That must not wait for any question. */
 	systemctl("kill", "--signal=KILL", unit->name, NULL, err);
-	whole_end(keeper, unit, name_kill, err);
+	whole_end(keeper, unit, unit_name_kill, err);
 	while (++unit < resources_end(keeper))
 		if (unit->kind == RESOURCE_AGENT)
 			unit_stray_kill(resource_use(unit).unit);
 		else if (unit->kind == RESOURCE_UNIT && whole_probe(keeper, unit, err) &&
-			 whole_end(keeper, unit, later_kill, err))
+			 whole_end(keeper, unit, unit_name_later_kill, err))
 			rc = err->rc;
 	return rc;
-}
-
-/* Restarts are for the package to count. One that has left something stays failed, for whoever looks next. */
-static int failure_reset(const char *name, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-
-	if (unit_properties_show(name, "--property=ExecStop,Result", shown, err))
-		return err->rc;
-	if (strstr(shown, "\nResult=timeout\n"))
-		keeper_say("unit %s: systemd has killed it after a timeout; if its stop needs "
-			   "longer, raise TimeoutStopSec=",
-			   name);
-	if (has_failed_to_stop(shown))
-		keeper_say("unit %s: its ExecStop= has failed", name);
-	if (!undo_check(name, &(struct err){ 0 }))
-		systemctl("reset-failed", "--quiet", name, NULL, err);
-	return 0;
-}
-
-/* Of the unit that is being stopped, and for all its parts. The start of a mount, which stops strays, has no deadline. */
-static uint32_t halt_ms = STRAY_HALT_MS;
-static mono_t kill_at; /* 0: nothing of it was left so far */
-
-/* systemd may have none either. */
-static void stop_in_time(const char *name, struct err *err)
-{
-	const mono_t until = awake_after(halt_ms);
-	char shown[SHOWN_BYTES];
-
-	systemctl("stop", "--no-block", name, NULL, err);
-	while (unit_properties_show(name, "--property=ActiveState", shown, err) == 0 &&
-	       !is_down(shown)) {
-		if (mono_reached(awake_now(), until)) {
-			keeper_say(
-				"unit %s: has not stopped within unit_halt_timeout, and is killed",
-				name);
-			name_kill(name, err);
-			return;
-		}
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-	}
-}
-
-/* A stop waits for that of each unit that is ordered after it. At a shutdown holdfast-handover.service is one, and waits for us.
- * After a kill there is no time for any; but only an ordinary stop reaches the parts that refuse ours. */
-static void stop_ask(const char *name, struct err *err)
-{
-	if (was_killed)
-		systemctl("stop", "--no-block", name, NULL, err);
-	else if (call_left_ms() == INT64_MAX && !is_shutting_down())
-		stop_in_time(name, err);
-	systemctl("stop", was_killed || is_shutting_down() ? OUT_OF_TURN : "--no-ask-password",
-		  name, NULL, err);
-}
-
-/* With KillMode=process or none, a unit is inactive while its daemon still saves its data. A signal may hurry that, so it comes
- * late. The last quarter of the call's time is for the kill: a stop that times out may cost the node. */
-static void remains_await(const char *name, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-	mono_t term_at;
-
-	if (!kill_at.ns)
-		kill_at = awake_after(MIN(call_left_ms(), halt_ms) / 4 * 3);
-	term_at = awake_after(MIN(QUIET_MS, mono_left_ms(awake_now(), kill_at) / 2));
-	while (unit_properties_show(name, "--property=ActiveState,ControlGroup", shown, err) == 0 &&
-	       is_down(shown) && has_processes(shown)) {
-		if (mono_reached(awake_now(), kill_at)) {
-			keeper_say("unit %s: what its stop has left is killed; if it needs longer, "
-				   "raise unit_halt_timeout",
-				   name);
-			return;
-		}
-		if (mono_reached(awake_now(), term_at)) {
-			keeper_say("unit %s: its stop has left processes; they get SIGTERM", name);
-			systemctl("kill", "--signal=TERM", name, NULL, err);
-			systemctl("kill", "--signal=CONT", name, NULL, err);
-			term_at = MONO_NEVER;
-		}
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-	}
-}
-
-int unit_name_stop(const char *name, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-	int may_wait = !was_killed;
-	mono_t until;
-
-	stop_ask(name, err);
-	/* Else hundreds that were killed would fill the answer. */
-	if (strchr(name, '*'))
-		systemctl("reset-failed", "--quiet", name, NULL, err);
-	until = awake_after(EMPTY_MS);
-	while (unit_properties_show(name, "--property=ActiveState,ControlGroup", shown, err) == 0) {
-		/* A part may refuse our stop, and yet stop with its whole. The keeper's deadline ends this wait. */
-		if (strstr(shown, "\nActiveState=deactivating\n")) {
-			clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-			until = awake_after(EMPTY_MS);
-			continue;
-		}
-		if (!is_down(shown))
-			return err_set(err, RC_STATE, "see systemctl status",
-				       "%.100s is still active", name);
-		if (!has_processes(shown))
-			return strstr(shown, "\nActiveState=failed\n") ? failure_reset(name, err)
-								       : 0;
-		if (may_wait) {
-			remains_await(name, err);
-			may_wait = 0;
-			until = awake_after(EMPTY_MS);
-			continue;
-		}
-		if (mono_reached(awake_now(), until))
-			return err_set(err, RC_STATE, "see systemctl status",
-				       "processes of %.100s are left", name);
-		name_kill(name, err);
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-	}
-	return err->rc;
-}
-
-int unit_name_kill(const char *name, struct err *err)
-{
-	was_killed = 1;
-	return name_kill(name, err);
 }
 
 /* Stop this trigger if it would start one of `units`. */
@@ -624,8 +361,7 @@ static int starters_stop(const struct keeper *keeper, const struct resource *uni
 /* S11: a part may come into being during the stop, as with a new connection. The second round knows it. */
 static int alone_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	halt_ms = unit->halt_ms;
-	kill_at.ns = 0;
+	unit_name_stop_begin(unit->halt_ms);
 	watch_renew(keeper, unit);
 	for (int round = 0; round < 2; round++) {
 		if (starters_stop(keeper, unit, err) ||
