@@ -151,6 +151,13 @@ static int is_stopping(void)
 	return strcmp(action, "stop") == 0 || strcmp(action, "demote") == 0;
 }
 
+/* Of the options to set, delete and query, the last counts, as under Pacemaker. */
+static void deed_choose(const char *value, int deletes)
+{
+	given.value = value;
+	given.deletes = deletes;
+}
+
 /* Returns NULL after a change, else the values that were asked for. */
 static const json_t *attribute_do(int is_forever)
 {
@@ -187,8 +194,6 @@ static void attribute_options_read(int argc, char **argv)
 			given.name = optarg;
 		else if (strchr("NU", letter))
 			given.node = optarg;
-		else if (letter == 'v')
-			given.value = optarg;
 		else if (letter == 'd')
 			given.otherwise = optarg;
 		else if (strchr("tl", letter))
@@ -196,11 +201,8 @@ static void attribute_options_read(int argc, char **argv)
 		else if (strchr("pr", letter))
 			given.resource = optarg;
 		given.is_promotion |= letter == 'p';
-		given.deletes |= letter == 'D';
-		if (letter == 'G') {
-			given.value = NULL;
-			given.deletes = 0;
-		}
+		if (strchr("vDG", letter))
+			deed_choose(letter == 'v' ? optarg : NULL, letter == 'D');
 		given.is_quiet |= letter == 'q' || letter == 'Q';
 		given.is_utilization |= letter == 'z';
 	}
@@ -259,9 +261,8 @@ static int attrd_updater(int argc, char **argv)
 			given.name = optarg;
 		else if (letter == 'N')
 			given.node = optarg;
-		else if (strchr("UBv", letter))
-			given.value = optarg;
-		given.deletes |= letter == 'D';
+		else if (strchr("UBvDQ", letter))
+			deed_choose(strchr("UBv", letter) ? optarg : NULL, letter == 'D');
 		given.is_for_all |= letter == 'A';
 	}
 	values = attribute_do(0);

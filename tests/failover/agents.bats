@@ -146,6 +146,7 @@ sys.exit(subprocess.call(sys.argv[1:]))' "$HOLDFAST_BUILD/libexec/holdfast/compa
 	crm crm_attribute -N a -n count -v value++
 	crm crm_attribute -N a -n count -v value+=4
 	[ "$(crm crm_attribute -N a -n count -v 6 -Gq)" = 5 ]
+	crm attrd_updater -N a -n count -D -Q
 	[ "$(crm crm_attribute -N a -n count -Gq)" = 5 ]
 	crm attrd_updater -n count -U value+=INFINITY
 	[ "$(crm crm_attribute -N a -n count -Gq)" = 1000000 ]
