@@ -4,8 +4,12 @@
  *
  * Callers: unit_io.c, unit_stray_io.c. S11: a unit has stopped only when it is inactive, and its group is gone or empty.
  */
+#include <signal.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "failover/client/awake_io.h"
 #include "failover/client/permit_io.h"
@@ -144,8 +148,8 @@ static int failure_reset(const char *name, struct err *err)
 	if (unit_properties_show(name, "--property=ExecStop,Result", shown, err))
 		return err->rc;
 	if (strstr(shown, "\nResult=timeout\n"))
-		keeper_say("unit %s: systemd has killed it after a timeout; if its stop needs "
-			   "longer, raise TimeoutStopSec=",
+		keeper_say("unit %s: its stop has timed out in systemd; if it needs longer, raise "
+			   "TimeoutStopSec=",
 			   name);
 	if (has_failed_to_stop(shown))
 		keeper_say("unit %s: its ExecStop= has failed", name);
@@ -164,37 +168,49 @@ void unit_name_stop_begin(uint32_t ms)
 	kill_at.ns = 0;
 }
 
-/* For a call without a deadline: systemd may have none either. */
-static void stop_in_time(const char *name, struct err *err)
+/* In a child, beside a stop that blocks. The unit that it queues behind may be another package's, and take longer than this one
+ * has. So half of the time is kept for its own stop. Where the call has no deadline, systemd may have none either. */
+[[noreturn]] static void stop_hurry(const char *name)
 {
 	const mono_t until = awake_after(halt_ms);
-	char shown[SHOWN_BYTES];
+	char jobs[SHOWN_BYTES], id[UNIT_NAME_BYTES];
+	struct err err;
 
-	systemctl("stop", "--no-block", name, NULL, err);
-	while (unit_properties_show(name, "--property=ActiveState", shown, err) == 0 &&
-	       !unit_is_down(shown)) {
-		if (mono_reached(awake_now(), until)) {
-			keeper_say(
-				"unit %s: has not stopped within unit_halt_timeout, and is killed",
-				name);
-			name_kill(name, err);
-			return;
-		}
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	awake_sleep_until(awake_after(MIN(call_left_ms(), halt_ms) / 2));
+	if (systemctl("list-jobs", "--no-legend", unit_id(name, id), jobs, &err) == 0 &&
+	    strstr(jobs, " waiting")) {
+		keeper_say("unit %s: has waited for the stop of a unit with After= on it, and now "
+			   "stops out of turn",
+			   name);
+		keeper_run((const char *[]){ "systemctl", "stop", "--no-block", OUT_OF_TURN, "--",
+					     id, NULL },
+			   NULL, 0, &err);
 	}
+	if (call_left_ms() == INT64_MAX) {
+		awake_sleep_until(until);
+		keeper_say("unit %s: has not stopped within unit_halt_timeout, and is killed",
+			   name);
+		name_kill(name, &err);
+	}
+	_exit(0);
 }
 
 /* A stop waits for that of each unit that is ordered after it. At a shutdown holdfast-handover.service is one, and waits for us.
  * After a kill there is no time for any; but only an ordinary stop reaches the parts that refuse ours. */
 static void stop_ask(const char *name, struct err *err)
 {
+	const pid_t child = was_killed ? -1 : fork();
+
+	if (child == 0)
+		stop_hurry(name);
 	if (was_killed)
 		systemctl("stop", "--no-block", name, NULL, err);
-	else if (call_left_ms() == INT64_MAX && !systemd_is_shutting_down())
-		stop_in_time(name, err);
 	systemctl("stop",
 		  was_killed || systemd_is_shutting_down() ? OUT_OF_TURN : "--no-ask-password",
 		  name, NULL, err);
+	if (child > 0 && kill(child, SIGKILL) == 0)
+		waitpid(child, NULL, 0);
 }
 
 /* With KillMode=process or none, a unit is inactive while its daemon still saves its data. A signal may hurry that, so it comes

@@ -424,7 +424,7 @@ teardown_file() {
 @test "what a unit with KillMode=process has left may save its data, and its kill fails no halt" {
 	script saver 'trap "sleep 0.5; touch saved; exit" TERM' 'touch ready' 'for _ in {1..900}; do sleep 0.1 || true; done'
 	unit saver "ExecStart=/bin/sh -c '$T/saver & exec sleep 1001'" KillMode=process
-	unit stubborn 'ExecStart=/bin/sh -c "env --ignore-signal=TERM sleep 1061 & exec sleep 1001"' KillMode=process
+	unit stubborn 'ExecStart=/bin/sh -c "env --ignore-signal=TERM sleep 1161 & exec sleep 1001"' KillMode=process
 	start 'systemd_unit saver'
 	await 'running*'
 	eventually test -e "$T/ready"
@@ -432,34 +432,46 @@ teardown_file() {
 	[ -e "$T/saved" ]
 	start 'systemd_unit stubborn' 'unit_halt_timeout 20'
 	await 'running*'
-	eventually pid_of 'sleep 1061'
+	eventually pid_of 'sleep 1161'
 	halt
 	logged 'raise unit_halt_timeout'
-	is_gone 'sleep 1061'
+	is_gone 'sleep 1161'
 }
 
 @test "so is what a stray has left, though the start of a mount has no deadline" {
-	unit strayed 'ExecStart=/bin/sh -c "env --ignore-signal=TERM sleep 1062 & exec sleep 1001"' KillMode=process
+	unit strayed 'ExecStart=/bin/sh -c "env --ignore-signal=TERM sleep 1162 & exec sleep 1001"' KillMode=process
 	inside systemctl start strayed
-	eventually pid_of 'sleep 1062'
+	eventually pid_of 'sleep 1162'
 	local stray
-	stray=$(pid_of 'sleep 1062')
+	stray=$(pid_of 'sleep 1162')
 	start 'fs_name none' 'fs_type tmpfs' "fs_directory /run/$P" 'systemd_unit strayed' 'unit_halt_timeout 1'
 	await 'running*'
 	run ! inside kill -0 "$stray"
-	inside pkill -KILL -xf 'sleep 1062' || true
+	inside pkill -KILL -xf 'sleep 1162' || true
 	ask tell halted
 	await 'halted * ended*'
 }
 
 @test "so is a stray whose stop has no deadline in systemd either" {
-	unit endless 'ExecStart=/bin/sleep 1063' KillSignal=SIGCONT TimeoutStopSec=infinity
+	unit endless 'ExecStart=/bin/sleep 1163' KillSignal=SIGCONT TimeoutStopSec=infinity
 	inside systemctl start endless
 	start 'fs_name none' 'fs_type tmpfs' "fs_directory /run/$P" 'systemd_unit endless' 'unit_halt_timeout 1'
 	await 'running*'
 	logged 'has not stopped within unit_halt_timeout'
 	ask tell halted
 	await 'halted * ended*'
+}
+
+@test "a unit gets its own stop, though it queues behind that of a foreign unit" {
+	unit queued 'ExecStart=/bin/sleep 1001' "ExecStop=/bin/touch $T/saved"
+	unit lagging 'ExecStart=/bin/sleep 1164' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' After=queued.service
+	start 'systemd_unit queued' 'unit_halt_timeout 12'
+	await 'running*'
+	inside sh -ec 'systemctl start lagging; systemctl stop --no-block lagging'
+	halt
+	inside systemctl kill --signal=KILL lagging
+	[ -e "$T/saved" ]
+	logged 'out of turn'
 }
 
 @test "the log tells when systemd has killed a unit" {
