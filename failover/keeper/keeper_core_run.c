@@ -201,7 +201,8 @@ static int has_open_disk(const struct keeper_core *core)
 		const struct resource *it = keep_resource(core, i);
 		const struct resource_use use = resource_use(it);
 		const int is_unknown = it->kind == RESOURCE_AGENT && !use.address &&
-				       resource_reach(it) == REACH_BEYOND_DISKS;
+				       (it->agent.is_disks_only ||
+					resource_reach(it) == REACH_BEYOND_DISKS);
 
 		if ((use.device || use.group || is_unknown) && core->needs[i] & PROVEN_PROCESSES)
 			return 1;

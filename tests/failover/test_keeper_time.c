@@ -259,6 +259,7 @@ static void a_disk_without_a_reservation_waits_for_late_writes(void **)
 		  "/dev/x\n",
 		  0, 0, 1, 0 },
 		{ AGENT, 0, 0, 1, 0 },
+		{ AGENT "agent_disks_only yes\n", 0, 0, 1, 0 },
 		{ "agent_name i\nagent_type ocf:heartbeat:IPaddr2\nagent_parameter ip 192.0.2.1\n",
 		  0, 0, 0, 0 },
 		{ SERVICE, 1, 1, 1, 0 },
