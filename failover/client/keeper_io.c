@@ -29,25 +29,16 @@
 enum { AFTER_END_MS = 200, KILL_MS = 500, KILL_AGAIN_MS = 5 };
 
 static const struct field order_fields[] = {
-	FIELD(struct keeper_order, wanted),
-	FIELD(struct keeper_order, proven),
-	FIELD(struct keeper_order, epoch),
-	FIELD(struct keeper_order, stop_by),
-	FIELD(struct keeper_order, is_maintained),
-	FIELD(struct keeper_order, is_by_hand),
-	FIELD(struct keeper_order, resets),
-	FIELD(struct keeper_order, halt_reason),
-	FIELD(struct keeper_order, reset_service),
-	FIELD(struct keeper_order, was_promoted),
-	FIELD(struct keeper_order, lock_sum),
-	FIELD(struct keeper_order, trusts_ids),
-	FIELD(struct keeper_order, is_diskless),
-	FIELD(struct keeper_order, is_baseless),
-	FIELD(struct keeper_order, detaches),
-	FIELD(struct keeper_order, is_base),
-	FIELD(struct keeper_order, is_needed),
-	FIELD(struct keeper_order, cycle),
-	{ 0 },
+	FIELD(struct keeper_order, wanted),	   FIELD(struct keeper_order, proven),
+	FIELD(struct keeper_order, epoch),	   FIELD(struct keeper_order, stop_by),
+	FIELD(struct keeper_order, is_maintained), FIELD(struct keeper_order, is_by_hand),
+	FIELD(struct keeper_order, resets),	   FIELD(struct keeper_order, halt_reason),
+	FIELD(struct keeper_order, reset_service), FIELD(struct keeper_order, was_promoted),
+	FIELD(struct keeper_order, lock_sum),	   FIELD(struct keeper_order, drain_ms),
+	FIELD(struct keeper_order, trusts_ids),	   FIELD(struct keeper_order, is_diskless),
+	FIELD(struct keeper_order, is_baseless),   FIELD(struct keeper_order, detaches),
+	FIELD(struct keeper_order, is_base),	   FIELD(struct keeper_order, is_needed),
+	FIELD(struct keeper_order, cycle),	   { 0 },
 };
 
 static json_t *children; /* the pids of keepers that this process must reap */

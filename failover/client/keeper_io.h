@@ -35,6 +35,7 @@ struct keeper_order {
 	unsigned cycle;	   /* of the report: the last one for which its dependants have stopped */
 	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
 	uint32_t lock_sum; /* of a start by hand: package_lock_sum() at that time */
+	uint32_t drain_ms; /* IO_DRAIN_TIME, which may have been raised since the keeper began */
 	int trusts_ids;	   /* of a start by hand: its guarded disks need show no key */
 	int was_promoted;  /* when it was last detached; it is attached in that role */
 	unsigned detaches; /* how often COPY_DETACHED has been ordered */

@@ -345,6 +345,11 @@ static int maintenance_begin(struct change *change)
 			return err_set(&change->err, RC_STATE, "start packaged there",
 				       "package %s: is on %s, whose packaged does not answer",
 				       name_of(change), node_name(n));
+	/* No promotion begins in maintenance, and each stop would wait for it. */
+	FOR_EACH_NODE_OF (n, nodes_in(state, COPY_PROMOTING, COPY_PROMOTING))
+		return err_set(&change->err, RC_STATE, "wait for that",
+			       "package %s: is being promoted on %s", name_of(change),
+			       node_name(n));
 	/* A keeper that was started by hand takes no orders. */
 	FOR_EACH_NODE_OF (n, nodes_in(state, COPY_DETACHED, COPY_DETACHED))
 		if (packaged.incarnations[n] && !state->copies[n].is_unseen)

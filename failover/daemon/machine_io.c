@@ -404,6 +404,7 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 									   : orders[action].wanted;
 		order.halt_reason = halt_reason_of(local, &packaged.world.states[p]);
 		order.is_maintained = is_maintained_here(p);
+		order.drain_ms = packaged.world.conf->drain_ms;
 		if (machine_order(local, &order, &err) == 0)
 			machine_tell(local, DAEMON_INFO, orders[action].verb, why);
 		if (local->order.is_by_hand && local->order.wanted == COPY_HALTED)

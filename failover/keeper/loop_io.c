@@ -405,6 +405,8 @@ static void bell_answer(void)
 		keeper->order = fresh;
 	else
 		read_at = mono_add_ms(clock_now(), AGAIN_MS);
+	if (order->drain_ms > core->io_drain_ms)
+		core->io_drain_ms = order->drain_ms;
 	step((struct keep_event){
 		.kind = KEEP_ORDER,
 		.order = { order->wanted, order->proven, order->resets, order->stop_by,

@@ -88,6 +88,24 @@ load disks
 	(($(<started) - released >= 3000))
 }
 
+@test "S7: a promotion waits for an IO_DRAIN_TIME that was raised meanwhile, and no maintenance begins during that" {
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Stateful ] || skip "needs resource-agents"
+	local first other
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add m --set package_type=promotable --agent ocf:heartbeat:Stateful
+	node_in() { nodes ask a packages '"name":"m"' | jq -er --arg state "$1" '.packages[0].nodes[] | select(.state == $state).name'; }
+	eventually node_in promoted
+	first=$(node_in promoted)
+	other=$(tr ab ba <<<"$first")
+	must a apply "\"text\":$(sed '/IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME 600s' "$NODES/cluster.conf" | jq -Rs .)"
+	eventually on "$other" grep -q 600s /var/lib/holdfast/cluster.conf
+	must a package-stop "\"name\":\"m\",\"nodes\":[\"$first\"]"
+	eventually node_in promoting
+	sleep 2
+	run -1 on a cmmodpkg -m on m
+	[[ $output == *"is being promoted on $other"* ]]
+}
+
 @test "a package that halts while lockd is away gives up its lock" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	db_add
