@@ -925,10 +925,14 @@ gains_stop() {
 	halt
 	inside systemctl kill --signal=KILL tardy
 	unit tardier 'ExecStart=/bin/sleep 1039' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' After=plain.service
-	start 'systemd_unit plain' 'unit_halt_timeout 3'
+	start 'systemd_unit plain' 'unit_halt_timeout 900'
 	await 'running*'
 	inside sh -c 'systemctl start tardier && systemctl stop --no-block tardier'
-	halt 'none halt timeout'
+	ask tell halted
+	eventually inside sh -c 'systemctl list-jobs | grep -q "plain.*waiting"'
+	# Nor after a kill, which comes here before the stop would go on out of turn.
+	ask tell halted stop_ms=4000
+	await 'halted * ended*'
 	inside systemctl kill --signal=KILL tardier
 }
 
