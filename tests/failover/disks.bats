@@ -729,7 +729,9 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	on b ln -sfn shared/db /run/second
 	nodes restart b lockd
 	eventually says_other_disks b
-	eventually move_is_misled
+	# packaged refuses the move, or, if it has not heard of that yet, lockd refuses the disks.
+	run ! on a holdfast package move db b
+	[[ $output == *'lockd on b does not reach'* ]] || grep -q 'lead to other disks here' db.log
 }
 
 @test "a dead disk is replaced without a reset of the node that held it" {
