@@ -22,7 +22,7 @@
 #include <stdint.h>
 
 enum {
-	OID_MAX = 64, /* sub-identifiers; SNMP allows 128, no power device comes near */
+	OID_MAX = 128, /* sub-identifiers: RFC 2578, 3.5 */
 	OID_TEXT_MAX = OID_MAX * 11 + 1,
 	TEMPLATE_MAX = 32, /* numbers in a template */
 	INDEX_PARTS_MAX = 4,
