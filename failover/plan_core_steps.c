@@ -16,6 +16,9 @@ struct stepper {
 	const struct planner *p;
 	struct load loads[CLUSTER_NODES_MAX + 1]; /* what is there, and what is ready to start */
 	uint16_t fences;
+	/* Where a package is gone before its dependants: the nodes, and one stop that each of them waits for. */
+	uint16_t gone_early[PACKAGES_MAX];
+	struct plan_reason stops_above[PACKAGES_MAX][CLUSTER_NODES_MAX + 1];
 };
 
 static void step_insert(struct plan *plan, size_t at, struct plan_step step)
@@ -53,21 +56,37 @@ static uint16_t stopping(const struct item *item)
 
 /* ---- down ---- */
 
-/* Dependants stop first. Without quorum a node learns nothing of the others, and waits for none of them. */
-static struct plan_reason dependants_wait(const struct planner *p, const struct item *item,
+/* Dependants stop first, also theirs. Without quorum a node learns nothing of the others, and waits for none of them. */
+static struct plan_reason dependants_wait(const struct stepper *s, const struct item *item,
 					  unsigned node, int is_demotion)
 {
+	const struct planner *p = s->p;
+
 	EACH_LINK (link, p, item, LINK_NEEDED) {
-		uint16_t users = stopping(&p->items[link->other]) &
+		const uint16_t stops = stopping(&p->items[link->other]);
+		uint16_t users = (stops | s->gone_early[link->other]) &
 				 link_reach(link, node_bit(node)) &
 				 ~link_reach(link, link_kept(link, item));
 
 		if (!p->world->is_quorate)
 			users &= node_bit(node);
-		if (users && (link->is_promoted || !is_demotion))
-			return because(WHY_AWAITS_STOP, node_first(users), link->other);
+		if (!users || (is_demotion && !link->is_promoted))
+			continue;
+		return users & stops
+			       ? because(WHY_AWAITS_STOP, node_first(users & stops), link->other)
+			       : s->stops_above[link->other][node_first(users)];
 	}
 	return NO_REASON;
+}
+
+/* A copy halts by itself when it loses its lock, and waits for no dependant then. What it needs must still wait for those. */
+static void early_ends_note(struct stepper *s, const struct item *item)
+{
+	EACH_NODE (n, item->links[LINK_NEEDS] ? ALL_NODES & ~item->present : 0) {
+		s->stops_above[item->index][n] = dependants_wait(s, item, n, 0);
+		if (s->stops_above[item->index][n].kind)
+			s->gone_early[item->index] |= node_bit(n);
+	}
 }
 
 static struct plan_reason down_reason(const struct planner *p, const struct item *item,
@@ -96,12 +115,12 @@ static void downs_add(const struct stepper *s, const struct item *item)
 		step_add(s, PLAN_DEMOTE, item, n, down_reason(p, item, n),
 			 item->in[COPY_PROMOTING] & node_bit(n)
 				 ? because(WHY_AWAITS_PROMOTE, n, item->index)
-				 : dependants_wait(p, item, n, 1));
+				 : dependants_wait(s, item, n, 1));
 	EACH_NODE (n, stopping(item) & ~item->in[COPY_HALTING])
 		step_add(s, PLAN_STOP, item, n, down_reason(p, item, n),
 			 (promoted | item->in[COPY_DEMOTING]) & node_bit(n)
 				 ? because(WHY_AWAITS_DEMOTE, n, item->index)
-				 : dependants_wait(p, item, n, 0));
+				 : dependants_wait(s, item, n, 0));
 }
 
 /* ---- up ---- */
@@ -266,6 +285,7 @@ void plan_steps(const struct planner *p)
 	for (unsigned i = p->count; i--;) {
 		plan_load(s.loads, p->order[i], p->order[i]->present, 1);
 		downs_add(&s, p->order[i]);
+		early_ends_note(&s, p->order[i]);
 	}
 	for (unsigned i = 0; i < p->count; i++)
 		ups_add(&s, p->order[i]);
