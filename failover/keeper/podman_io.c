@@ -51,8 +51,9 @@ static int is_name_server(pid_t pid)
 
 struct started {
 	char group[GROUP_NAME_BYTES];
-	char lines
-		[PATH_MAX]; /* each as "\n0::/machine.slice/libpod-ID"; a pod has a container of its own */
+	/* Each as "\n0::/machine.slice/libpod-ID". A pod has a container of its own. */
+	char lines[PATH_MAX];
+	bool is_full;
 };
 
 static void member_look(pid_t pid, void *context)
@@ -74,8 +75,12 @@ static void member_look(pid_t pid, void *context)
 		/* This node may be a container itself. */
 		if (strstr(groups_read(getpid(), own), line))
 			continue;
-		if (!strstr(it->lines, line) && used + strlen(line) < sizeof it->lines)
+		if (strstr(it->lines, line))
+			return;
+		if (used + strlen(line) < sizeof it->lines)
 			memcpy(it->lines + used, line, strlen(line) + 1);
+		else
+			it->is_full = true;
 		return;
 	}
 }
@@ -88,7 +93,11 @@ int podman_start_note(const struct keeper *keeper, const struct resource *resour
 		return 0;
 	group_derive(keeper->group, item_of(keeper, resource), 1, it.group);
 	group_members_each(it.group, member_look, &it);
-	return it.lines[0] ? storage_mark_as(keeper, resource, "container", it.lines, err) : 0;
+	if (it.lines[0] && storage_mark_as(keeper, resource, "container", it.lines, err))
+		return err->rc;
+	return it.is_full ? err_set(err, RC_CONFIG, "give each container an agent of its own",
+				    "it has started more containers than can be watched")
+			  : 0;
 }
 
 static int is_member(pid_t pid, const char *lines)

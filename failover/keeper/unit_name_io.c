@@ -4,6 +4,7 @@
  *
  * Callers: unit_io.c, unit_stray_io.c. S11: a unit has stopped only when it is inactive, and its group is gone or empty.
  */
+#include <errno.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/param.h>
@@ -204,11 +205,14 @@ static void stop_ask(const char *name, struct err *err)
 
 	if (child == 0)
 		stop_hurry(name);
+	if (child < 0 && !was_killed)
+		keeper_say("unit %s: stops out of turn, for its stop cannot be timed: fork: %s",
+			   name, strerror(errno));
 	if (was_killed)
 		systemctl("stop", "--no-block", name, NULL, err);
 	systemctl("stop",
-		  was_killed || systemd_is_shutting_down() ? OUT_OF_TURN : "--no-ask-password",
-		  name, NULL, err);
+		  child < 0 || systemd_is_shutting_down() ? OUT_OF_TURN : "--no-ask-password", name,
+		  NULL, err);
 	if (child > 0 && kill(child, SIGKILL) == 0)
 		waitpid(child, NULL, 0);
 }
