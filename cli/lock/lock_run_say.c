@@ -144,6 +144,11 @@ void lock_run_say_waiting(const struct cli *cli, const char *word, const json_t 
 	else if (strcmp(word, "ejecting") == 0)
 		snprintf(text, sizeof text,
 			 "decided; taking the data disks from the former holder");
+	else if (strcmp(word, "draining") == 0)
+		snprintf(text, sizeof text,
+			 "decided; waiting %.1f s for late writes to a disk that no reservation "
+			 "guards",
+			 (double)member_number(object, "drain_ms") / 1000);
 	else
 		return;
 	if (!waits && strncmp(line, WAITING, strlen(WAITING)) == 0)

@@ -278,6 +278,7 @@ static void start(struct local *local, unsigned p, const char *why)
 		.stop_by = MONO_NEVER,
 		.is_maintained = packaged.world.states[p].is_maintained,
 		.is_base = is_base(p),
+		.drain_ms = packaged.world.conf->drain_ms,
 	};
 	char *text = copy_text_make(local->name, packaged.texts[p], packaged.world.conf);
 	struct err err;
@@ -551,8 +552,10 @@ static void orders_update(void)
 		order.is_maintained = is_maintained_here(p);
 		order.is_base = is_base(p);
 		order.is_needed = is_needed(local->name);
+		order.drain_ms = packaged.world.conf->drain_ms;
 		if (order.proven != local->order.proven || order.is_base != local->order.is_base ||
 		    order.is_needed != local->order.is_needed ||
+		    order.drain_ms != local->order.drain_ms ||
 		    order.is_maintained != local->order.is_maintained)
 			machine_order(local, &order, &err);
 	}

@@ -107,6 +107,7 @@ static struct lock_job *job_new(struct lock_core *core, uint32_t id)
 	job->id = id;
 	job->order = core->next_order++;
 	job->at = MONO_NEVER;
+	job->drain_from = MONO_NEVER;
 	job->wait_until = MONO_NEVER;
 	return job;
 }
@@ -119,6 +120,7 @@ static void job_begin(struct lock_core *core, const struct lock_event *event)
 	job = job_new(core, event->job);
 	job->is_break = event->kind == LOCK_EVENT_BREAK;
 	job->is_package = event->is_package;
+	job->has_devices = event->has_devices;
 	job->confirmed = event->confirmed;
 	if (!job->is_break)
 		job->wait_until = event->wait_until;
@@ -559,6 +561,8 @@ static void job_age(struct lock_core *core, struct lock_job *job, struct lock_ou
 	case LOCK_STAGE_GUARD:
 		if (!lock_lease_is_good(core))
 			lock_job_abandon(core, job, out, LOCK_WHY_LEASE);
+		else if (mono_reached(core->now, lock_job_drained_at(core, job)))
+			lock_job_guarded(core, job, out, 0);
 		return;
 	case LOCK_STAGE_SEEK:
 		if (job->is_release && is_over) {
@@ -654,6 +658,7 @@ mono_t lock_core_deadline(const struct lock_core *core)
 		} else if (job->stage == LOCK_STAGE_GUARD ||
 			   (job->stage == LOCK_STAGE_CLAIM && !job->is_break)) {
 			first = mono_min(first, lock_start_until(core));
+			first = mono_min(first, lock_job_drained_at(core, job));
 		} else if (job->stage == LOCK_STAGE_SEEK) {
 			first = mono_min(first, job->again);
 			if (job->was_told && !job->unwanted)

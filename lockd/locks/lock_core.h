@@ -65,6 +65,9 @@
  * next holder aborts or drains when it ejects the key that was left. The group proves nothing of a session of the command
  * itself. So unless such a command has ended in order, its release is unsettled, and the next holder drains in any case.
  *
+ * Nothing ends such a write to a device that no reservation guards. So there a command starts only the drain after the decision,
+ * unless the proof by watchdog or power has included one. A package's keeper waits by itself: it knows more disks than it names.
+ *
  * ---- The lease ----
  *
  * A lock rests on the heartbeat's lease until no process of its command is left. The command gets SIGTERM when
@@ -235,6 +238,7 @@ struct lock_event {
 	uint32_t slot;	    /* ADOPT */
 	int is_unsettled;   /* ADOPT: it has data disks that no guard of ours will give back */
 	int is_package;	    /* ACQUIRE */
+	int has_devices;    /* ACQUIRE: the command names some */
 	int is_orderly;	    /* UNLOCK: the command has succeeded, and left no process */
 	/* READ, CLAIMED; ADOPT */
 	uint64_t token;
@@ -274,6 +278,7 @@ enum lock_told {
 	LOCK_TOLD_DISK,	   /* the disks do not answer; rc */
 	LOCK_TOLD_GRANTED, /* term, proof */
 	LOCK_TOLD_GUARD,   /* a data disk does not answer */
+	LOCK_TOLD_DRAIN,   /* late writes of the former holder may still land */
 };
 
 enum lock_result {
@@ -328,7 +333,7 @@ enum lock_stage {
 	LOCK_STAGE_SEEK,  /* its slot is to be read at `again` */
 	LOCK_STAGE_READ,  /* its slot is being read */
 	LOCK_STAGE_CLAIM, /* its term is being claimed */
-	LOCK_STAGE_GUARD, /* its term is decided; the data disks are being taken */
+	LOCK_STAGE_GUARD, /* its term is decided; the data disks are being taken, or drain */
 	LOCK_STAGE_HELD,
 	LOCK_STAGE_ENDING,    /* its command was asked to end */
 	LOCK_STAGE_KILL,      /* its command is being killed, or looked for */
@@ -340,7 +345,7 @@ struct lock_job {
 	enum lock_stage stage;
 	uint32_t id;
 	uint64_t order;
-	int is_break, is_package;
+	int is_break, is_package, has_devices;
 	unsigned named_guard;	/* as `guard`, but also for a break, which takes no disks */
 	uint32_t last_guard;	/* the digest in the last term */
 	uint16_t last_key_from; /* of the last term */
@@ -365,6 +370,7 @@ struct lock_job {
 	uint64_t term; /* claimed or held */
 	uint64_t token;
 	mono_t again, wait_until;
+	mono_t drain_from; /* GUARD; MONO_NEVER: it does not wait for the drain */
 	unsigned tries;
 	int was_told; /* the client was told the four fields below */
 	enum lock_told told;

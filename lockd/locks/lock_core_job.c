@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/timing_peer.h"
 #include "lockd/locks/lock_core_parts.h"
 
 enum { FENCE_POLL_MS = 20 };
@@ -409,8 +410,35 @@ static enum lock_why hindrance(const struct lock_core *core, const struct lock_j
 	return LOCK_WHY_NONE;
 }
 
+mono_t lock_job_drained_at(const struct lock_core *core, const struct lock_job *job)
+{
+	if (mono_is_never(job->drain_from))
+		return MONO_NEVER;
+	return mono_add_ms(job->drain_from,
+			   timing_stretch_ms(core->config.drain_ms, core->config.drift_ppm));
+}
+
+/* S7: may a write of the former holder still land on a disk of this command? */
+static int must_drain(const struct lock_core *core, const struct lock_job *job)
+{
+	const int is_drained = job->holder.kind && (job->value.proof == LOCK_PROOF_WATCHDOG ||
+						    job->value.proof == LOCK_PROOF_POWER);
+
+	if (job->is_package || job->victim || job->term == 1 || is_drained)
+		return 0;
+	return job->guard ? !guard_of(core, job)->digest : job->has_devices;
+}
+
 static void job_start(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
+	if (mono_is_never(job->drain_from) && must_drain(core, job))
+		job->drain_from = core->now;
+	if (!mono_is_never(job->drain_from) &&
+	    mono_before(core->now, lock_job_drained_at(core, job))) {
+		job->stage = LOCK_STAGE_GUARD;
+		lock_job_tell(job, out, LOCK_TOLD_DRAIN, 0);
+		return;
+	}
 	job->is_unsettled = 0;
 	job->value.owed = 0;
 	job->value.owed_from = 0;

@@ -37,6 +37,8 @@ void lock_job_unguard(struct lock_core *core, struct lock_job *job, struct lock_
 void lock_job_unguarded(struct lock_core *core, struct lock_job *job, struct lock_out *out);
 void lock_job_abandon(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		      enum lock_why why);
+/* The end of its wait for late writes; MONO_NEVER: it has begun none. */
+mono_t lock_job_drained_at(const struct lock_core *core, const struct lock_job *job);
 void lock_job_guarded(struct lock_core *core, struct lock_job *job, struct lock_out *out, int rc);
 void lock_job_granted(struct lock_core *core, struct lock_job *job, struct lock_out *out);
 void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,

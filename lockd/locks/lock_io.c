@@ -367,6 +367,8 @@ static void step_once(struct lockd_locks *locks, struct lock_event *event)
 {
 	locks->core.config.poll_ms = poll_ms(locks);
 	locks->core.config.look_ms = look_ms(locks);
+	locks->core.config.drain_ms = MAX(locks->core.config.drain_ms,
+					  locks->lockd->options.drain_ms);
 	event->now = clock_now();
 	event->lease_until = lockd_lease_until(locks->lockd);
 	event->peers = locks->peers;

@@ -241,6 +241,7 @@ void lock_ask_run(struct rpc_call *call)
 	event.command = member_text(call->request, "command");
 	event.guard = lock_guard_number(ask);
 	event.is_package = lock_run_package(ask->run) != NULL;
+	event.has_devices = json_array_size(lock_run_devices(ask->run)) > 0;
 	if (wait_ms >= 0)
 		event.wait_until = mono_add_ms(clock_now(), wait_ms);
 	lock_step(locks, &event);

@@ -187,6 +187,10 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 		json_object_set_new(fields, "text", json_string(err.text));
 		rpc_call_progress(ask->call, "data-disk", fields);
 		break;
+	case LOCK_TOLD_DRAIN:
+		json_object_set_new(fields, "drain_ms", json_integer(locks->core.config.drain_ms));
+		rpc_call_progress(ask->call, "draining", fields);
+		break;
 	case LOCK_TOLD_GRANTED:
 		proof_put(ask, fields, action->proof);
 		if (action->was_guarded && !ask->guard)

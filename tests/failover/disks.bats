@@ -51,47 +51,78 @@ load disks
 	noted '/dev/shared/db: drained'
 }
 
+# Set IO_DRAIN_TIME, and guard no disk.
+drain_set() {
+	must a apply "\"text\":$(sed "/GUARDED_DISK/d; /IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME $1" "$NODES/cluster.conf" | jq -Rs .)"
+	eventually on b grep -qx "IO_DRAIN_TIME $1" /var/lib/holdfast/cluster.conf
+}
+
+# why_says NAME TEXT
+why_says() { [[ $(on b holdfast package why "$1") == *"$2"* ]]; }
+
 @test "S7: after a failed write to a disk that is not guarded, the next node waits until that has landed" {
 	NODES_TGTD_PRELOAD=$HOLDFAST_BUILD/tests/held_write.so cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	must a apply "\"text\":$(sed '/GUARDED_DISK/d' "$NODES/cluster.conf" | jq -Rs .)"
 	sed -i 's/time.sleep(600)/raise/' writer.py
 	db_add
 	runs_on a
-	must a apply "\"text\":$(sed '/GUARDED_DISK/d; /IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME 600s' "$NODES/cluster.conf" | jq -Rs .)"
-	eventually on b grep -q 600s /var/lib/holdfast/cluster.conf
+	drain_set 600s
 	chmod +t "$NODES/db.shared"
 	eventually test -x "$NODES/db.shared"
 	on a ss -K dst 10.13.0.252
-	awaits_writes() { [[ $(on b holdfast package why db) == *'waits for late writes'* ]]; }
-	eventually awaits_writes
+	eventually why_says db 'waits for late writes'
 	chmod -x "$NODES/db.shared"
 	story_is 'a starts,a refused'
 }
 
-@test "S7: the wait for late writes begins anew when a lock run has released the lock" {
-	local released
+@test "S7: a lock run on a disk that is not guarded waits for late writes of its package" {
+	local pid
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	must a apply "\"text\":$(sed '/GUARDED_DISK/d; /IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME 3s' "$NODES/cluster.conf" | jq -Rs .)"
-	eventually on b grep -q 'IO_DRAIN_TIME 3s' /var/lib/holdfast/cluster.conf
+	must a apply "\"text\":$(sed '/GUARDED_DISK/d' "$NODES/cluster.conf" | jq -Rs .)"
+	db_add
+	runs_on a
+	drain_set 600s
+	on a holdfast package stop db
+	on b sh -c "echo \$\$ >$PWD/pid; exec holdfast lock run --wait 30 --device /dev/shared/db db -- touch $PWD/ran" 2>said 3>&- &
+	pid=$!
+	eventually grep -q 'waiting 600.0 s for late writes' said
+	on b kill "$(<pid)"
+	wait "$pid" || true
+	[ ! -e ran ]
+}
+
+# A command on a holds the lock until the file "go" is there. The package waits on b, with a disk that is not guarded.
+awaits_lock_run() {
+	cluster 2 --packages --shared db --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	drain_set "$1"
 	on a holdfast lock run --wait 60 db -- sh -c "touch $PWD/held; until [ -e $PWD/go ]; do sleep 0.1; done" 3>&- &
 	eventually test -e held
-	printf '%s\n' 'package_name db' 'node_name b' 'fs_name /dev/shared/db' 'fs_directory /run/db' 'service_name s' \
-		"service_cmd \"date +%s%3N >$PWD/started; exec sleep 1000\"" >db.conf
+	printf '%s\n' 'package_name db' 'node_name b' 'fs_name /dev/shared/db' 'fs_directory /run/db' "script_log_file $PWD/db.log" >db.conf
 	must b package-apply "\"texts\":[$(jq -Rs . db.conf)]"
-	awaits_lock() { [[ $(on b holdfast package why db) == *'is held by'* ]]; }
-	eventually awaits_lock
-	sleep 3
-	released=$(date +%s%3N)
+	eventually why_says db 'is held by'
+}
+
+@test "S7: the wait for late writes begins anew when a lock run has released the lock" {
+	awaits_lock_run 1s
+	# The drain that began with the keeper passes during that of the second command.
+	on b holdfast lock run --wait 30 other -- true
+	on b holdfast lock run --wait 30 --device /dev/shared/other other -- true
 	touch go
-	eventually test -s started
-	# Load only makes it longer.
-	(($(<started) - released >= 3000))
+	eventually grep -q 'package db is running' db.log
+	sed -n '/won in term/,$p' db.log | grep 'waits for late writes'
+}
+
+@test "S7: an IO_DRAIN_TIME that is raised reaches a package that waits for its lock" {
+	awaits_lock_run 0
+	drain_set 600s
+	touch go
+	eventually why_says db 'waits for late writes'
 }
 
 @test "S7: a promotion waits for an IO_DRAIN_TIME that was raised meanwhile, and no maintenance begins during that" {
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Stateful ] || skip "needs resource-agents"
 	local first other
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s' --set 'IO_DRAIN_TIME 0'
 	on a holdfast package add m --set package_type=promotable --agent ocf:heartbeat:Stateful
 	node_in() { nodes ask a packages '"name":"m"' | jq -er --arg state "$1" '.packages[0].nodes[] | select(.state == $state).name'; }
 	eventually node_in promoted
@@ -100,8 +131,7 @@ load disks
 	must a apply "\"text\":$(sed '/IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME 600s' "$NODES/cluster.conf" | jq -Rs .)"
 	eventually on "$other" grep -q 600s /var/lib/holdfast/cluster.conf
 	must a package-stop "\"name\":\"m\",\"nodes\":[\"$first\"]"
-	eventually node_in promoting
-	sleep 2
+	eventually why_says m 'waits for late writes'
 	run -1 on a cmmodpkg -m on m
 	[[ $output == *"is being promoted on $other"* ]]
 }
@@ -683,7 +713,11 @@ named_disk_runs() {
 	runs_on a
 }
 
-move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other disks here' db.log; }
+# packaged refuses the move, or, if it has not heard of that yet, lockd refuses the disks.
+move_is_misled() {
+	run ! on a holdfast package move db b
+	[[ $output == *'lockd on b does not reach'* ]] || grep -q 'lead to other disks here' db.log
+}
 
 @test "S10: the stop of a detached copy that was ejected meanwhile does not make its machine clean" {
 	cluster 2 --packages --shared db --watchdog none
@@ -729,9 +763,7 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	on b ln -sfn shared/db /run/second
 	nodes restart b lockd
 	eventually says_other_disks b
-	# packaged refuses the move, or, if it has not heard of that yet, lockd refuses the disks.
-	run ! on a holdfast package move db b
-	[[ $output == *'lockd on b does not reach'* ]] || grep -q 'lead to other disks here' db.log
+	move_is_misled
 }
 
 @test "a dead disk is replaced without a reset of the node that held it" {

@@ -41,7 +41,9 @@ static void begin(enum lock_stage stage)
 	core.incarnation = 1;
 	core.lease_until = mono_add_ms(core.now, config.lease_ms);
 	core.guards = &guard;
-	*job = (struct lock_job){ .stage = stage, .guard = 1, .term = TERM };
+	*job = (struct lock_job){
+		.stage = stage, .guard = 1, .term = TERM, .drain_from = MONO_NEVER
+	};
 	job->value = (struct lock_term){
 		.kind = LOCK_HELD, .name = "db", .node = 1, .incarnation = 1
 	};
@@ -253,6 +255,65 @@ static void taking_the_disks_ends_before_the_lease(void **)
 	lock_core_step(&core, &tick, &out);
 	assert_int_equal(job->stage, LOCK_STAGE_UNGUARD);
 	assert_int_equal(job->why, LOCK_WHY_LEASE);
+}
+
+/* As begin(), with a device that has no guard, and a drain of 100 ms. */
+static void begin_unguarded(void)
+{
+	begin(LOCK_STAGE_CLAIM);
+	core.config.drain_ms = 100;
+	job->order = core.next_order++;
+	job->guard = 0;
+	job->has_devices = 1;
+}
+
+static void unguarded_device_waits_for_the_drain(void **)
+{
+	struct lock_event tick = { .kind = LOCK_EVENT_TICK, .peers = peers, .guards = &guard };
+
+	begin_unguarded();
+	lock_job_granted(&core, job, &out);
+	assert_int_equal(out.actions[0].told, LOCK_TOLD_DRAIN);
+	core.config.drain_ms = 200; /* raised meanwhile */
+	tick.lease_until = core.lease_until;
+	tick.now = mono_add_ms(core.now, 199);
+	lock_core_step(&core, &tick, &out);
+	assert_int_equal(job->stage, LOCK_STAGE_GUARD);
+	tick.now = mono_add_ms(tick.now, 1);
+	assert_int_equal(lock_core_deadline(&core).ns, tick.now.ns);
+	lock_core_step(&core, &tick, &out);
+	assert_int_equal(job->stage, LOCK_STAGE_HELD);
+}
+
+static void disk_that_cannot_reserve_waits_for_the_drain(void **)
+{
+	const struct lock_guard_facts partial = { .is_ready = 1, .disks = 1, .seen = 7 };
+
+	for (int reserves = 0; reserves < 2; reserves++) {
+		begin(LOCK_STAGE_GUARD);
+		core.config.drain_ms = 100;
+		core.guards = reserves ? &guard : &partial;
+		job->has_devices = 1;
+		lock_job_guarded(&core, job, &out, 0);
+		assert_int_equal(job->stage, reserves ? LOCK_STAGE_HELD : LOCK_STAGE_GUARD);
+	}
+}
+
+static void only_watchdog_and_power_include_the_drain(void **)
+{
+	for (uint8_t proof = 0; proof < LOCK_PROOFS; proof++) {
+		const int includes = proof == LOCK_PROOF_WATCHDOG || proof == LOCK_PROOF_POWER;
+
+		/* A release may carry the proof by which its own term began. */
+		for (int was_held = 0; was_held < 2; was_held++) {
+			begin_unguarded();
+			job->value.proof = proof;
+			job->holder.kind = was_held ? LOCK_HELD : 0;
+			lock_job_granted(&core, job, &out);
+			assert_int_equal(job->stage,
+					 was_held && includes ? LOCK_STAGE_HELD : LOCK_STAGE_GUARD);
+		}
+	}
 }
 
 /* A step at `ms`. Our last credited round of heartbeats has begun at `round_ms`. */
@@ -807,6 +868,9 @@ int main(void)
 		cmocka_unit_test(taking_the_disks_rests_on_the_lease),
 		cmocka_unit_test(taking_the_disks_ends_before_the_lease),
 		cmocka_unit_test(unseen_holder_is_waited_for),
+		cmocka_unit_test(unguarded_device_waits_for_the_drain),
+		cmocka_unit_test(disk_that_cannot_reserve_waits_for_the_drain),
+		cmocka_unit_test(only_watchdog_and_power_include_the_drain),
 		cmocka_unit_test(unseen_holder_needs_a_later_round),
 		cmocka_unit_test(unseen_holder_has_its_member_timeout),
 		cmocka_unit_test(later_incarnation_of_this_node_lives),

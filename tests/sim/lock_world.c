@@ -106,6 +106,7 @@ static void told(struct lw_world *world, struct lw_node *node, struct lw_ask *as
 		ask->told_held = 1;
 		lw_process_start(world, node, ask, action);
 		break;
+	case LOCK_TOLD_DRAIN:
 	case LOCK_TOLD_GUARD:
 		sim_say(&world->sim, "n%u: %s: waits for its data disks", node->node, ask->name);
 		break;
