@@ -54,8 +54,18 @@ static void nothing_drains_while_lockd_ends_the_lock(void **)
 {
 	running(AGENT, 0);
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
-	core.is_doomed = 1;
+	step((struct keep_event){ .kind = KEEP_LOCK, .lock = LOCK_HELD, .is_doomed = 1 });
 	THEN(ends(1, OUTCOME_LINGERS), "kill1");
+}
+
+/* S10: its machine may have dirty pages. */
+static void an_ejection_is_remembered(void **)
+{
+	running(DISK, 1);
+	assert_false(core.run.is_left);
+	step((struct keep_event){ .kind = KEEP_LOCK, .lock = LOCK_LOST, .is_ejected = 1 });
+	LOCK(LOCK_NONE);
+	assert_true(core.run.is_left);
 }
 
 static void the_drain_of_a_script_without_a_timeout_ends_too(void **)
@@ -345,6 +355,7 @@ int main(void)
 		cmocka_unit_test(the_start_of_a_guest_finishes_or_leaves_something),
 		cmocka_unit_test(each_stop_has_its_drain_until_the_lease_ends),
 		cmocka_unit_test(nothing_drains_while_lockd_ends_the_lock),
+		cmocka_unit_test(an_ejection_is_remembered),
 		cmocka_unit_test(the_drain_of_a_script_without_a_timeout_ends_too),
 		cmocka_unit_test(an_agent_that_has_lost_its_mount_in_maintenance_does_not_block),
 		cmocka_unit_test(an_agent_blocks_only_until_it_is_known_to_be_baseless),
