@@ -35,6 +35,7 @@ struct sight {
 	struct floating it;
 	int is_listed;	   /* for clusterd */
 	int is_stationary; /* it is in the kernel, and none of ours */
+	int is_ambiguous;  /* it is link-local, and fits another interface as well */
 	unsigned device;   /* where it floats; 0: nowhere */
 };
 
@@ -67,6 +68,20 @@ static int routes_read(const struct resource *resource, struct floating *it, str
 	return 0;
 }
 
+/* Each interface has the same link-local subnet (RFC 4291 2.5.6). Their order may differ from node to node. */
+static int has_rival(const struct netlink_address *all, size_t count,
+		     const struct netlink_address *own, const struct ip *ip, const char *standby)
+{
+	if (ip->size != IP_V6 || ip->bytes[0] != 0xfe || (ip->bytes[1] & 0xc0) != 0x80)
+		return 0;
+	for (size_t i = 0; i < count; i++)
+		if (!all[i].is_floating && all[i].device != own->device &&
+		    all[i].ip.prefix == own->ip.prefix && ip_contains(&all[i].ip, ip) &&
+		    !(standby && all[i].device == lan_look(standby).device))
+			return 1;
+	return 0;
+}
+
 static int look(const struct resource *resource, struct sight *sight, struct err *err)
 {
 	struct floating *it = &sight->it;
@@ -90,6 +105,7 @@ static int look(const struct resource *resource, struct sight *sight, struct err
 	own = floating_subnet(all, count, &it->ip);
 	if (own && if_indextoname(own->device, it->interfaces[FLOATING_PRIMARY]))
 		it->ip.prefix = own->ip.prefix;
+	sight->is_ambiguous = own && has_rival(all, count, own, &it->ip, resource->ip.standby);
 	free(all);
 	if (rc)
 		return err_set(err, RC_INTERNAL, "see ip address", "address %s: %s", resource->name,
@@ -134,6 +150,12 @@ static int fit_check(const struct resource *resource, const struct sight *sight,
 	if (!*primary)
 		return err_set(err, RC_CONFIG, "give an interface a stationary address there",
 			       "address %s: lies in no subnet of this machine", resource->name);
+	if (sight->is_ambiguous)
+		return err_set(err, RC_CONFIG,
+			       "give the right one a stationary address with a longer prefix, such "
+			       "as fe80::a/112",
+			       "address %s: is link-local, and fits several interfaces",
+			       resource->name);
 	if (is_subnet_or_broadcast(&it->ip))
 		return err_set(err, RC_CONFIG, "take another",
 			       "address %s: stands for the whole subnet of %s", resource->name,

@@ -20,6 +20,7 @@ enum {
 	HOPS = 255,
 	ND_SOLICIT = 135,
 	ND_ADVERTISE = 136,
+	ND_ROUTER = 0x80,
 	ND_OVERRIDE = 0x20,
 	ND_TARGET = 8,
 	ND_BYTES = 24,
@@ -145,7 +146,8 @@ void ip_probe_out(struct ip_packet *packet, const struct ip *ip, const uint8_t *
 	nd_out(packet, &nobody, &solicited, message, sizeof message);
 }
 
-void ip_announcement_out(struct ip_packet *packet, const struct ip *ip, const uint8_t *mac)
+void ip_announcement_out(struct ip_packet *packet, const struct ip *ip, const uint8_t *mac,
+			 bool is_router)
 {
 	static const struct ip all_nodes = { .size = IP_V6, .bytes = { 0xff, 2, [15] = 1 } };
 	/* The option is the target's link-layer address. */
@@ -156,6 +158,8 @@ void ip_announcement_out(struct ip_packet *packet, const struct ip *ip, const ui
 		arp_out(packet, ip, ip, mac);
 		return;
 	}
+	if (is_router)
+		message[4] |= ND_ROUTER;
 	memcpy(message + ND_TARGET, ip->bytes, IP_V6);
 	memcpy(message + ND_BYTES + 2, mac, IP_MAC_BYTES);
 	nd_out(packet, ip, &all_nodes, message, sizeof message);

@@ -49,8 +49,9 @@ struct ip_packet {
 /* "Who has it?", which changes no cache: RFC 5227 2.1.1, RFC 4862 5.4.2. */
 void ip_probe_out(struct ip_packet *packet, const struct ip *ip, const uint8_t *mac);
 
-/* "It is here": RFC 5227 2.3, RFC 4861 7.2.6. */
-void ip_announcement_out(struct ip_packet *packet, const struct ip *ip, const uint8_t *mac);
+/* "It is here": RFC 5227 2.3, RFC 4861 7.2.6. Unless `is_router`, hosts of IPv6 drop their default route through it (7.2.5). */
+void ip_announcement_out(struct ip_packet *packet, const struct ip *ip, const uint8_t *mac,
+			 bool is_router);
 
 /* Does the sender of this hostile packet say that it has the address? */
 int ip_is_claimed(const uint8_t *data, size_t bytes, const struct ip *ip);

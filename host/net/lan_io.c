@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "host/clock.h"
+#include "host/file.h"
 
 enum { BURST_BYTES = 1 << 20 };
 
@@ -69,12 +70,23 @@ static int sender(int *fd, int family, int type, int protocol)
 	return *fd;
 }
 
+/* The kernel's own advertisements go by the same setting. */
+static bool forwards_v6(const struct lan *lan)
+{
+	char name[IFNAMSIZ], path[64], value[8];
+
+	if (!if_indextoname(lan->device, name))
+		return false;
+	snprintf(path, sizeof path, "/proc/sys/net/ipv6/conf/%s/forwarding", name);
+	return file_read(path, value, sizeof value) > 0 && value[0] != '0';
+}
+
 void lan_announce(const struct lan *lan, const struct ip *ip)
 {
 	static int fd = -1;
 	struct ip_packet packet;
 
-	ip_announcement_out(&packet, ip, lan->mac);
+	ip_announcement_out(&packet, ip, lan->mac, ip->size == IP_V6 && forwards_v6(lan));
 	if (lan->has_neighbours && sender(&fd, AF_PACKET, SOCK_DGRAM, 0) >= 0)
 		frame_send(fd, lan, ip, &packet);
 }

@@ -252,3 +252,25 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	on a cmmodnet -a -i fd99::78 fd99::
 	has a fd99::78 eth2
 }
+
+@test "a router's address is announced as such, so that its clients keep their default route" {
+	local forwards
+	for forwards in 1 0; do
+		on a sysctl -w "net.ipv6.conf.eth1.forwarding=$forwards"
+		is_mistaken fd13:1::61
+		driver a start fd13:1::61
+		eventually is_corrected fd13:1::61
+		[ "$(nodes room ip neighbour show fd13:1::61 | grep -c router)" = "$forwards" ]
+		driver a stop fd13:1::61
+	done
+}
+
+@test "a link-local address needs one interface that fits better than the others" {
+	on a ip address add fe80::a/64 dev eth0 nodad
+	on a ip address add fe80::a/64 dev eth1 nodad
+	run -1 driver a start fe80::1
+	[[ $output == *'fits several interfaces'* ]]
+	on a ip address add fe80::b/112 dev eth1 nodad
+	driver a start fe80::1
+	has a fe80::1 eth1
+}
