@@ -215,7 +215,7 @@ awaits_lock_run() {
 	writes b
 	on b mount -o remount,bind,ro /run/common
 	runs_on a
-	noted '/run/common: has become read-only'
+	noted '/run/common: is read-only'
 	on b sh -c 'for user in $(cat users); do [ ! -e /proc/$user/cwd ] || exit 1; done; [ -e /proc/$(cat bystander)/cwd ]'
 	run ! on b touch /run/common/below
 	nothing_is_lost a
