@@ -220,6 +220,9 @@ static void sight_take(struct guard_core *core, unsigned d, enum guard_job done,
 	if (disk->victim_holds)
 		core->memory.found_open &= ~(UINT32_C(1) << d);
 	if (core->stage == GUARD_TAKING) {
+		/* S7: no holder has left it so. Anybody may have written, and has no key whose writes could be aborted. */
+		if (disk->next == GUARD_JOB_RESERVE && core->config.keeps_reserved)
+			disk->proof = GUARD_PROOF_DRAINED;
 		drain_note(core, disk);
 		await_note(core, disk, sight);
 	}

@@ -23,7 +23,7 @@
  *  2. So whoever started under an earlier term was registered before our term was decided.
  *  3. We look after that decision, so we see its key and eject it.
  *  4. Its writes under way end with PREEMPT AND ABORT, or within the drain. tgtd cannot abort, but it can tell when they have
- *     ended. There every take also waits for that word.
+ *     ended. There every take also waits for that word. Under clusterd a disk without a reservation drains too.
  *  5. It does not register again, because it finds our reservation at its next look.
  *
  * A winner that was paused harms nothing:

@@ -213,9 +213,23 @@ static void each_take_awaits_anew(void **)
 	assert_int_equal(core.stage, GUARD_HELD);
 }
 
+/* S7: as when a guard is added, or after `pr clear`. */
+static void under_clusterd_a_disk_without_a_key_drains(void **)
+{
+	for (int is_clustered = 0; is_clustered < 2; is_clustered++) {
+		taking(0);
+		core.config.keeps_reserved = is_clustered;
+		assert_int_equal(shows(&empty), GUARD_JOB_REGISTER);
+		assert_int_equal(shows(&registered), GUARD_JOB_RESERVE);
+		shows(&ours);
+		assert_int_equal(core.stage, is_clustered ? GUARD_TAKING : GUARD_HELD);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(under_clusterd_a_disk_without_a_key_drains),
 		cmocka_unit_test(ejected_machine_takes_nothing),
 		cmocka_unit_test(release_without_a_key_asks_no_disk),
 		cmocka_unit_test(dirty_machine_keeps_its_key),
