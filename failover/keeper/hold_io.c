@@ -44,7 +44,7 @@ static struct {
 	enum wish wish;
 	enum mark mark;
 	int is_ending, is_doomed, is_unreserved, is_refusal_told;
-	int is_ejected, is_recalled, was_released;
+	int is_ejected, is_recalled, is_undrained;
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
 	int is_written; /* `lockd --free` has succeeded since the wish */
 	struct err why;
@@ -245,7 +245,9 @@ static void granted(const json_t *line)
 	}
 	hold.disk_trouble.rc = 0;
 	hold.is_unreserved = member_is_true(line, "unreserved");
-	hold.was_released |= member_is(line, "proof", "release");
+	hold.is_undrained |= member_text(line, "proof")[0] &&
+			     !member_is(line, "proof", "watchdog") &&
+			     !member_is(line, "proof", "power");
 	if (caches_stay()) {
 		end_as(HOLD_LOST);
 	} else if (hold.mark != mark && mark_ahead(mark)) {
@@ -287,8 +289,10 @@ static void progress_take(const json_t *line)
 			name, member_text(line, "holder"));
 	else if (member_is(line, "progress", "ejecting") && hold.disk_trouble.rc)
 		hold.why = hold.disk_trouble;
-	else if (member_is(line, "progress", "ejecting"))
-		err_set(&hold.why, RC_BUSY, NULL, "lock %s: its disks are being taken", name);
+	else if (member_is(line, "progress", "ejecting") ||
+		 member_is(line, "progress", "reserving"))
+		err_set(&hold.why, RC_BUSY, "see holdfast lock status",
+			"lock %s: its disks are being taken", name);
 	else if (!member_is(line, "progress", "lease"))
 		err_set(&hold.why, RC_BUSY, "see holdfast status", "lock %s: %s", name,
 			text[0]				      ? text
@@ -612,9 +616,9 @@ int hold_is_unreserved(void)
 	return hold.is_unreserved;
 }
 
-int hold_was_released(void)
+int hold_is_undrained(void)
 {
-	return hold.was_released;
+	return hold.is_undrained;
 }
 
 int hold_is_ejected(void)

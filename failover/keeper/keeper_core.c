@@ -574,7 +574,7 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 			keep_fault(core, event->item, why);
 		break;
 	case KEEP_LOCK:
-		if (core->lock != LOCK_HELD && (event->was_released || event->is_unreserved))
+		if (core->lock != LOCK_HELD && (event->is_undrained || event->is_unreserved))
 			core->io_ended_at = core->now;
 		core->lock = event->lock;
 		core->is_doomed = event->is_doomed;

@@ -161,7 +161,7 @@ struct keep_event {
 	int is_doomed;	   /* lockd kills what runs in the control group, also what starts there */
 	int is_ejected;	   /* by its own revocation */
 	int is_unreserved; /* one of its disks cannot reserve */
-	int was_released;  /* by its former holder */
+	int is_undrained;  /* its proof includes no drain */
 	const char *text;
 	struct keep_order order;
 	/* With KEEP_ORDER and KEEP_DONE, for each item: an agent with processes in its control group. */

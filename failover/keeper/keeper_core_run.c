@@ -213,9 +213,9 @@ static int has_open_disk(const struct keeper_core *core)
 /* S7: a stop succeeds though the target still has a write that the kernel has given up. Nothing tells of that, so each
  * start waits. On a disk that reserves, the ejection sees to it.
  *  1. A keeper begins after the former copy has halted, or its node was lost. So the wait counts from then.
- *  2. The proof of a lost node's end includes its own drain.
- *  3. A `lock run` or a lost node may release the lock later. Then the wait counts from the grant; it always does for a guarded
- *     disk that cannot reserve.
+ *  2. A proof by watchdog or power includes its own drain.
+ *  3. A `lock run` or a lost node may have had the lock until now. So with any other proof the wait counts from the grant; it always
+ *     does for a guarded disk that cannot reserve.
  *  4. A promotion is ordered after the former writer was demoted. It waits likewise, from that order. */
 static int awaits_late_writes(struct keeper_core *core)
 {

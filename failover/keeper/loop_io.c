@@ -140,7 +140,7 @@ static struct keep_event lock_event(void)
 				    .is_recalled = hold_is_recalled(),
 				    .is_doomed = hold_is_doomed(),
 				    .is_unreserved = hold_is_unreserved(),
-				    .was_released = hold_was_released(),
+				    .is_undrained = hold_is_undrained(),
 				    .is_ejected = hold_is_ejected(),
 				    .text = why.text };
 }

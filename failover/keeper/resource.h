@@ -103,7 +103,7 @@ int hold_has_news(void);
 int hold_is_unreserved(void);
 
 /* Has its former holder released it, so that no proof has waited for his writes? Likewise known. */
-int hold_was_released(void);
+int hold_is_undrained(void);
 
 /* Has lockd answered hold_revoke() so that this node counts as ejected? */
 int hold_is_ejected(void);

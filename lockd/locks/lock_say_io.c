@@ -146,8 +146,9 @@ static json_t *lease_json(struct lock_lease lease)
 
 void lock_say_ejecting(struct lock_ask *ask, const struct lock_action *action)
 {
-	if (ask->call && action->is_unsettled)
-		rpc_call_progress(ask->call, "ejecting", json_object());
+	if (ask->call)
+		rpc_call_progress(ask->call, action->is_unsettled ? "ejecting" : "reserving",
+				  json_object());
 }
 
 void lock_say_told(struct lock_ask *ask, const struct lock_action *action)

@@ -317,9 +317,9 @@ static void no_lock_is_held_without_its_mark(void **state)
 		assert_int_equal(hold_begin(&keeper, &why), 0);
 		client = request_await(HOLD_WAITING, cases[i].wish);
 		dprintf(client, "{\"v\":1,\"progress\":\"granted\",\"proof\":\"%s\"}\n",
-			i ? "release" : "power");
+			i ? "view" : "power");
 		assert_int_equal(news_await(), cases[i].state);
-		assert_int_equal(hold_was_released(), i != 0);
+		assert_int_equal(hold_is_undrained(), i != 0);
 		close(client);
 	}
 	is_full = 0;

@@ -27,6 +27,19 @@ static void a_base_on_a_disk_that_cannot_reserve_waits_for_the_lost_node(void **
 	}
 }
 
+/* S11: a lost node may have released the lock, and left what these have started. */
+static void on_a_disk_that_cannot_reserve_only_a_service_starts_unproven(void **)
+{
+	static const char *const rows[] = { SERVICE, SCRIPT, AGENT, "systemd_unit u\n" };
+
+	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+		begin(rows[i], 1, 0);
+		core.run.is_unreserved = 1;
+		core.needs[1] = 0;
+		THEN(LOCK(LOCK_HELD), i ? "" : "start1");
+	}
+}
+
 static void a_database_starts_ahead_of_its_address(void **)
 {
 	begin(DISK ADDRESS SERVICE, 1, 0);
@@ -558,6 +571,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_wish_waits_for_proof),
 		cmocka_unit_test(a_base_on_a_disk_that_cannot_reserve_waits_for_the_lost_node),
+		cmocka_unit_test(on_a_disk_that_cannot_reserve_only_a_service_starts_unproven),
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
 		cmocka_unit_test(only_the_first_service_goes_ahead),
 		cmocka_unit_test(a_base_restarts_an_agent_after_its_dependants),

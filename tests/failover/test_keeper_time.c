@@ -251,7 +251,7 @@ static void a_disk_without_a_reservation_waits_for_late_writes(void **)
 {
 	static const struct {
 		const char *lines;
-		int is_guarded, is_unreserved, waits, was_released;
+		int is_guarded, is_unreserved, waits, is_undrained;
 	} rows[] = {
 		{ DISK, 0, 0, 1, 0 },
 		{ "vg v\n", 0, 0, 1, 0 },
@@ -273,7 +273,7 @@ static void a_disk_without_a_reservation_waits_for_late_writes(void **)
 		const struct keep_event won = { .kind = KEEP_LOCK,
 						.lock = LOCK_HELD,
 						.is_unreserved = rows[i].is_unreserved,
-						.was_released = rows[i].was_released };
+						.is_undrained = rows[i].is_undrained };
 
 		begin(rows[i].lines, rows[i].is_guarded, PROVEN_ALL);
 		package.run_ms = 1000;
@@ -282,7 +282,7 @@ static void a_disk_without_a_reservation_waits_for_late_writes(void **)
 		THEN(step(won), rows[i].waits ? "" : "start1");
 		if (!rows[i].waits)
 			continue;
-		THEN(after(rows[i].is_unreserved || rows[i].was_released ? 4999 : 2999), "");
+		THEN(after(rows[i].is_unreserved || rows[i].is_undrained ? 4999 : 2999), "");
 		THEN(step(won), "");
 		THEN(tell(COPY_RUNNING, PROVEN_ALL), "");
 		THEN(after(1), "start1");
