@@ -79,6 +79,7 @@ fill() {
 	text=$(<"${value[here]}/$1")
 	for name in "${!value[@]}"; do text=${text//"@$name@"/"${value[$name]}"}; done
 	echo "$text"
+	[ "${value[monitor]:-none}" = none ] || ! grep -q '^\s*ip_address' <<<"$text" || echo "monitored_subnet       ${value[monitor]}"
 }
 
 # For examine(), where a file system is to be mounted.
@@ -99,6 +100,7 @@ undo() {
 installer_run() {
 	local file files
 	read -ra files <<<"$2"
+	option monitor SUBNET none 'move it when its node loses the link to this subnet'
 	option print '' no 'only print the package files'
 	options_read "$1" "${@:3}"
 	derive
@@ -134,6 +136,6 @@ installer_run() {
 		holdfast package start "$(name_in "$file")" ||
 			die "the package and its data stay; mend the cause and start it, or see holdfast package remove and $0 --help"
 	done
-	! grep -q '^\s*ip_address' "${files[@]/#/$scratch/}" ||
-		echo "note: to move it when its address loses the link, it needs a monitored_subnet; see holdfast-package.conf(5)"
+	[ "${value[monitor]}" != none ] || ! grep -q '^\s*ip_address' "${files[@]/#/$scratch/}" ||
+		echo "note: to move it when its address loses the link, it needs a monitored_subnet, as by --monitor; see holdfast-package.conf(5)"
 }

@@ -52,7 +52,9 @@ gives() { [[ $(get "$1") == $2 ]]; }
 	run -2 example web --address 10.13.1.100 --bogus
 	run -2 example web --address
 	run -0 example web --address=10.13.1.100 --name x --print
-	[[ $output == *'x-servers = up'*10.13.1.100* && $output != *@* ]]
+	[[ $output == *'x-servers = up'*10.13.1.100* && $output != *@* && $output != *monitored_subnet* ]]
+	run -0 example web --address 10.13.1.100 --monitor 10.13.1.0 --print
+	[ "$(grep -c '^monitored_subnet *10.13.1.0$' <<<"$output")" = 1 ]
 	has_no_packages
 }
 
@@ -92,7 +94,7 @@ gives() { [[ $(get "$1") == $2 ]]; }
 @test "web: the address leaves a node whose server fails for good" {
 	local node
 	for node in a b; do on "$node" sh -c 'mkdir -m 755 /run/pages && echo hello | install /dev/stdin /run/pages/index.html'; done
-	example web --address 10.13.1.100 --root /run/pages
+	example web --address 10.13.1.100 --root /run/pages --monitor 10.13.1.0
 	added=(web web-servers)
 	eventually gives 10.13.1.100 '*X-Served-By: a*hello'
 	eventually gives 10.13.1.2 '*X-Served-By: b*hello'
