@@ -13,6 +13,7 @@ enum {
 	LOOK_MOST_MS = 300,
 	TELL_EVERY_MS = 3000,
 	LINGER_MS = 1000,
+	LINGERS_MOST = 5, /* a service may have restarts without end */
 	LOG_LINES = 10,
 	LOGS_MOST = 2,	   /* a wrong setting fails alike on all nodes */
 	OUTAGE_MS = 60000, /* for so long daemons may restart, and views change */
@@ -456,6 +457,32 @@ static json_t *survey_await(struct admin *admin, mono_t deadline)
 	}
 }
 
+/* Of all copies of these packages that have begun to run since `before`. */
+static long long restarts_count(const json_t *survey, const json_t *names, const json_t *before)
+{
+	const json_t *name, *node, *it;
+	long long count = 0;
+	size_t i, n, r;
+
+	json_array_foreach (names, i, name) {
+		const char *package = json_string_value(name);
+
+		json_array_foreach (
+			json_object_get(member_named(survey, "packages", package), "on"), n, node) {
+			if (is_up(member_named(before, "packages", package),
+				  json_string_value(node)))
+				continue;
+			json_auto_t *here = package_here(package, json_string_value(node),
+							 &(struct err){});
+
+			json_array_foreach (json_object_get(here, "resources"), r, it) {
+				count += member_number(it, "restarts");
+			}
+		}
+	}
+	return count;
+}
+
 /* The survey in which they are settled; NULL with admin->err. */
 static json_t *settled_await(struct admin *admin, const json_t *names, const json_t *before)
 {
@@ -463,6 +490,8 @@ static json_t *settled_await(struct admin *admin, const json_t *names, const jso
 	mono_t calm_at = MONO_NEVER;
 	json_t *last = json_incref((json_t *)before);
 	char why[300], told[sizeof why] = "";
+	int lingers_left = change_given.lingers ? LINGERS_MOST : 0;
+	long long restarts = 0;
 
 	for (int pause_ms = LOOK_FIRST_MS;;
 	     pause_ms += pause_ms < LOOK_MOST_MS ? pause_ms / 4 : 0) {
@@ -478,6 +507,15 @@ static json_t *settled_await(struct admin *admin, const json_t *names, const jso
 			       : mono_min(calm_at,
 					  mono_add_ms(clock_now(),
 						      change_given.lingers ? LINGER_MS : 0));
+		/* One that is being restarted may yet use up its restarts. */
+		if (now && lingers_left && mono_reached(clock_now(), calm_at)) {
+			const long long former = restarts;
+
+			lingers_left--;
+			restarts = restarts_count(now, names, before);
+			if (restarts != former)
+				calm_at = mono_add_ms(clock_now(), LINGER_MS);
+		}
 		if (!busy && (!now || mono_reached(clock_now(), mono_min(calm_at, deadline))))
 			return now;
 		if (busy && mono_reached(clock_now(), deadline)) {
@@ -677,7 +715,8 @@ int change_delete(struct admin *admin, const char *name)
 	if (rc)
 		return rc;
 	admin_say(admin, cm_given.is_preview ? "preview" : "done",
-		  "%s package %s. Its data and any GUARDED_DISK stay.",
+		  "%s package %s. Its data stays, and so does any GUARDED_DISK until you remove "
+		  "that with cmgetconf and cmapplyconf.",
 		  cm_given.is_preview ? "Would delete" : "Deleted", name);
 	return 0;
 }

@@ -163,6 +163,12 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	[[ $output == *'dud on a: '*'exit'* ]]
 }
 
+@test "add watches a service until it has used up its restarts" {
+	added+=(brief)
+	run -1 on a holdfast package add brief --node a --set service_restart=5 -- sleep 0.3
+	[[ $output == *'brief has failed'* ]]
+}
+
 @test "values that a user makes up leave room for those of agents" {
 	local i
 	for i in {1..50}; do
