@@ -416,11 +416,23 @@ static enum means means_find(struct admin *admin, const char *node, int64_t *ms)
 	return conf.nodes[n].has_power ? MEANS_DEVICE : *ms ? MEANS_WATCHDOG : MEANS_OPERATOR;
 }
 
+/* It has rebooted and joined, and is not fenced for its former boot. */
+static const char *back_wait(const struct admin *admin, const char *node, char *text, size_t size)
+{
+	if (!member_has(admin->status, "members", node) || !member_has(admin->status, "lost", node))
+		return NULL;
+	snprintf(text, size, "%s is back, and waits until the end of its former boot is proven",
+		 node);
+	return text;
+}
+
 static const char *proof_wait(struct admin *admin, const char *node, char *text, size_t size)
 {
 	int64_t ms;
 	const enum means means = means_find(admin, node, &ms);
 
+	if (means == MEANS_DEVICE && back_wait(admin, node, text, size))
+		return text;
 	if (means == MEANS_WATCHDOG)
 		snprintf(text, size,
 			 "waits for the watchdog of %s: at most %.1f s from its last heartbeat",
@@ -446,14 +458,8 @@ const char *package_proof_wait(struct admin *admin, const json_t *package, char 
 	    (!admin->status && admin_look(admin)))
 		return NULL;
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
-		const char *node = member_text(copy, "name");
-
-		if (!member_has(admin->status, "members", node) ||
-		    !member_has(admin->status, "lost", node))
-			continue;
-		snprintf(text, size,
-			 "%s is back, and waits until the end of its former boot is proven", node);
-		return text;
+		if (back_wait(admin, member_text(copy, "name"), text, size))
+			return text;
 	}
 	return NULL;
 }

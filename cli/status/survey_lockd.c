@@ -75,7 +75,8 @@ static void silence_explain(struct survey *survey, const struct err *err)
 		survey_find(survey, SURVEY_UNPROTECTED, NO_LOCKS,
 			    cluster_was_deleted() ? "holdfast cluster create; or give lockd its "
 						    "options in /etc/default/lockd, and start it"
-						  : "systemctl start lockd",
+						  : "systemctl start lockd; if it is active, it "
+						    "waits for a lock disk: journalctl -u lockd",
 			    "%s", err->text);
 	} else {
 		survey_part(survey, "lockd", "", "not used", "it is not set up here");

@@ -161,6 +161,26 @@ static int others_have_old_config(const struct survey *survey, const char *dead)
 	return 1;
 }
 
+/* Is one missing, and only because its node has just booted? */
+static int has_coming_arbiter(const struct survey *survey)
+{
+	const json_t *arbiter;
+	const char *name;
+	json_t *report;
+	int has_one = 0;
+	size_t i;
+
+	json_object_foreach (survey->reports, name, report) {
+		json_array_foreach (json_object_get(report, "arbiters"), i, arbiter) {
+			if (clusterd_arbiter_is_coming(arbiter))
+				has_one = 1;
+			else if (member_is(arbiter, "state", "down"))
+				return 0;
+		}
+	}
+	return has_one;
+}
+
 static void loss_look(struct survey *survey, struct cluster_conf *conf, const json_t *node)
 {
 	const size_t members = member_count(survey->cluster, "members");
@@ -198,7 +218,10 @@ static void loss_look(struct survey *survey, struct cluster_conf *conf, const js
 	/* A slow member is no worse than one that is down. */
 	survey_find(survey, has_slow_member(survey->cluster) ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
 		    "the whole cluster would stop",
-		    "bring back the arbiter or node that is missing; see holdfast quorum explain",
+		    has_coming_arbiter(survey)
+			    ? "wait: lockd watches its slot on the lock disk before it uses it"
+			    : "bring back the arbiter or node that is missing; see holdfast quorum "
+			      "explain",
 		    "the rest would have %s", forecast.why);
 }
 

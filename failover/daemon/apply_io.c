@@ -27,7 +27,7 @@ static int slot_choose(struct change *change, const struct package *package)
 {
 	char next[sizeof change->err.next];
 
-	snprintf(next, sizeof next, "to change it: " PACKAGE_EDIT_HINT, package->name);
+	snprintf(next, sizeof next, "give --replace; or: " PACKAGE_EDIT_HINT, package->name);
 	FOR_EACH_PACKAGE (p, &change->world) {
 		const struct package *old = change->world.packages[p];
 

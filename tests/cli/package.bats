@@ -132,6 +132,9 @@ packages() {
 	answer status "$(jq '.lost = ["a"]' a.status)"
 	run -0 holdfast package list
 	[[ $output == *'a is back, and waits until the end of its former boot is proven' ]]
+	packages '{name: "db", status: "unknown", state: "lost", on: [], awaits: "a"}'
+	run -0 holdfast package list
+	[[ $output == *'a is back, and waits'* ]]
 }
 
 @test "the parameters of an agent are checked against its metadata, if it is trusted" {

@@ -197,9 +197,9 @@ package() {
 
 @test "a lock disk is not called away while lockd watches its slot" {
 	canned '.arbiters[0] += {kind: "disk", state: "down", why: "node 1: is not active on its disks (watching)"}'
-	says UNPROTECTED 'arbiter 1:' 'next: wait: lockd watches its slot'
+	says UNPROTECTED 'would stop' 'next: wait: lockd' 'arbiter 1:' 'next: wait: lockd watches its slot'
 	canned '.arbiters[0] += {kind: "disk", state: "down", why: "node 1: is not active on its disks (watching)"}' '.arbiters[0].why = "gone"'
-	says UNPROTECTED 'arbiter 1:' 'next: bring qs back'
+	says UNPROTECTED 'would stop' 'next: bring back' 'arbiter 1:' 'next: bring qs back'
 	canned . '.arbiters[0] += {kind: "disk", state: "down", why: "node 2: is not active on its disks (watching)"}'
 	says UNPROTECTED 'arbiter 1:' 'next: wait: lockd watches its slot'
 }
