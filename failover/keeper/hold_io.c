@@ -245,9 +245,9 @@ static void granted(const json_t *line)
 	}
 	hold.disk_trouble.rc = 0;
 	hold.is_unreserved = member_is_true(line, "unreserved");
-	hold.is_undrained |= member_text(line, "proof")[0] &&
-			     !member_is(line, "proof", "watchdog") &&
-			     !member_is(line, "proof", "power");
+	/* S1: a grant that lockd repeats names no proof. */
+	hold.is_undrained = !member_is(line, "proof", "watchdog") &&
+			    !member_is(line, "proof", "power");
 	if (caches_stay()) {
 		end_as(HOLD_LOST);
 	} else if (hold.mark != mark && mark_ahead(mark)) {

@@ -302,9 +302,10 @@ static void no_lock_is_held_without_its_mark(void **state)
 	static const struct {
 		const char *mark, *wish;
 		enum hold_state state;
-	} cases[] = { { "", "\"hold\"", HOLD_LOST },
-		      { "detached", "\"hold\"", HOLD_WAITING },
-		      { "held", "\"resume\"", HOLD_HELD } };
+		const char *proof;
+	} cases[] = { { "", "\"hold\"", HOLD_LOST, ",\"proof\":\"power\"" },
+		      { "detached", "\"hold\"", HOLD_WAITING, "" },
+		      { "held", "\"resume\"", HOLD_HELD, ",\"proof\":\"view\"" } };
 	struct err why;
 
 	(void)state;
@@ -316,8 +317,7 @@ static void no_lock_is_held_without_its_mark(void **state)
 		snprintf(mark, sizeof mark, "%s", cases[i].mark);
 		assert_int_equal(hold_begin(&keeper, &why), 0);
 		client = request_await(HOLD_WAITING, cases[i].wish);
-		dprintf(client, "{\"v\":1,\"progress\":\"granted\",\"proof\":\"%s\"}\n",
-			i ? "view" : "power");
+		dprintf(client, "{\"v\":1,\"progress\":\"granted\"%s}\n", cases[i].proof);
 		assert_int_equal(news_await(), cases[i].state);
 		assert_int_equal(hold_is_undrained(), i != 0);
 		close(client);
