@@ -1133,6 +1133,17 @@ guest_add() {
 	[[ $output == *'no reservation can keep'* ]]
 }
 
+@test "S1: a grant that is repeated still tells of a disk that cannot reserve" {
+	local group
+	truncate -s 1M plain
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s' --set "GUARDED_DISK db $PWD/plain"
+	on a holdfast package add db --node a -- sleep 900
+	group=$(on a sh -c 'grep -oE "lock.[0-9a-f]{16}" /proc/$(pgrep -xf "sleep 900")/cgroup | head -1')
+	on a timeout 10 "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock \
+		"{\"op\":\"keep\",\"name\":\"db\",\"group\":\"$group\",\"wish\":\"hold\",\"guards\":1}" >said || true
+	jq -se 'any(.progress == "granted" and .unreserved)' said
+}
+
 @test "a disk that cannot reserve is not lost to the next lockd" {
 	truncate -s 1M plain
 	cluster 2 --packages --watchdog none --set 'MEMBER_TIMEOUT 5s' --set "GUARDED_DISK db $PWD/plain"
