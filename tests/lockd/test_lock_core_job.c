@@ -301,13 +301,13 @@ static void disk_that_cannot_reserve_waits_for_the_drain(void **)
 
 static void only_watchdog_and_power_include_the_drain(void **)
 {
-	for (uint8_t proof = 0; proof < LOCK_PROOFS; proof++) {
+	for (int proof = 0; proof < LOCK_PROOFS; proof++) {
 		const int includes = proof == LOCK_PROOF_WATCHDOG || proof == LOCK_PROOF_POWER;
 
 		/* A release may carry the proof by which its own term began. */
 		for (int was_held = 0; was_held < 2; was_held++) {
 			begin_unguarded();
-			job->value.proof = proof;
+			job->value.proof = (uint8_t)proof;
 			job->holder.kind = was_held ? LOCK_HELD : 0;
 			lock_job_granted(&core, job, &out);
 			assert_int_equal(job->stage,
