@@ -424,7 +424,7 @@ static int must_drain(const struct lock_core *core, const struct lock_job *job)
 	const int is_drained = job->holder.kind && (job->value.proof == LOCK_PROOF_WATCHDOG ||
 						    job->value.proof == LOCK_PROOF_POWER);
 
-	if (job->is_package || job->victim || job->term == 1 || is_drained)
+	if (job->is_package || job->victim || is_drained)
 		return 0;
 	return job->guard ? !guard_of(core, job)->digest : job->has_devices;
 }

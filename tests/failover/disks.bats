@@ -104,8 +104,7 @@ awaits_lock_run() {
 
 @test "S7: the wait for late writes begins anew when a lock run has released the lock" {
 	awaits_lock_run 1s
-	# The drain that began with the keeper passes during that of the second command.
-	on b holdfast lock run --wait 30 other -- true
+	# The drain that began with the keeper passes during that of this command.
 	on b holdfast lock run --wait 30 --device /dev/shared/other other -- true
 	touch go
 	eventually grep -q 'package db is running' db.log

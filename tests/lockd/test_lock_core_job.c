@@ -265,6 +265,7 @@ static void begin_unguarded(void)
 	job->order = core.next_order++;
 	job->guard = 0;
 	job->has_devices = 1;
+	job->term = 1; /* as with a new lock disk */
 }
 
 static void unguarded_device_waits_for_the_drain(void **)
