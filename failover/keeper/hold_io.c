@@ -38,6 +38,9 @@ enum mark {
 
 static const char *const marks[MARKS] = { "", "held", "detached", "taking", "by hand", "handed" };
 
+/* S1: MARK_HELD, if a disk cannot reserve. The keeper may die before it has saved that, and the next lockd may not know yet. */
+static const char held_unreserved[] = "held unreserved";
+
 static struct {
 	const struct keeper *keeper;
 	enum hold_state state;
@@ -95,6 +98,11 @@ static void end_as(enum hold_state state)
 	hold.state = state;
 }
 
+static const char *mark_text(enum mark mark)
+{
+	return mark == MARK_HELD && hold.is_unreserved ? held_unreserved : marks[mark];
+}
+
 static void mark_set(enum mark mark)
 {
 	struct err err;
@@ -102,14 +110,14 @@ static void mark_set(enum mark mark)
 	hold.mark = mark;
 	if (mark == MARK_NONE)
 		storage_unmark(hold.keeper, NULL);
-	else if (storage_mark(hold.keeper, NULL, marks[mark], &err))
+	else if (storage_mark(hold.keeper, NULL, mark_text(mark), &err))
 		keeper_say("%s", err.text);
 }
 
 /* S5: for a step that must not begin without its mark, for the release goes by that. Returns 0, or sets `why`. */
 static int mark_ahead(enum mark mark)
 {
-	if (storage_mark(hold.keeper, NULL, marks[mark], &hold.why))
+	if (storage_mark(hold.keeper, NULL, mark_text(mark), &hold.why))
 		return hold.why.rc;
 	hold.mark = mark;
 	return 0;
@@ -244,7 +252,7 @@ static void granted(const json_t *line)
 							    : member_text(disk, "proof"));
 	}
 	hold.disk_trouble.rc = 0;
-	hold.is_unreserved = member_is_true(line, "unreserved");
+	hold.is_unreserved |= member_is_true(line, "unreserved");
 	/* S1: a grant that lockd repeats names no proof. */
 	hold.is_undrained = !member_is(line, "proof", "watchdog") &&
 			    !member_is(line, "proof", "power");
@@ -481,7 +489,7 @@ static void next_try(void)
 
 static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err)
 {
-	char mark[16];
+	char mark[32];
 
 	hold.keeper = keeper;
 	hold.is_left = wish == WISH_REVOKE && hold.wish != WISH_RELEASE;
@@ -490,6 +498,9 @@ static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err
 	storage_marked(keeper, NULL, mark, sizeof mark);
 	for (hold.mark = MARKS - 1; hold.mark && strcmp(mark, marks[hold.mark]) != 0;)
 		hold.mark--;
+	hold.is_unreserved = strcmp(mark, held_unreserved) == 0;
+	if (hold.is_unreserved)
+		hold.mark = MARK_HELD;
 	if (!hold.mark && !package_has_lock(keeper->package, keeper->conf)) {
 		hold.state = wish == WISH_HOLD ? HOLD_HELD : HOLD_NONE;
 		return 0;

@@ -75,6 +75,15 @@ why_says() { [[ $(on b holdfast package why "$1") == *"$2"* ]]; }
 	story_is 'a starts,a refused'
 }
 
+@test "S5: a package that mounts by the agent Filesystem holds its lock" {
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	drain_set 100ms
+	eventually on a holdfast package add db --replace --node a --agent ocf:heartbeat:Filesystem,device=/dev/shared/db,directory=/run/db,fstype=ext4
+	run ! on b holdfast lock run --wait 30 --device /dev/shared/db db -- true
+	[[ $output == *'its package holds it'* ]]
+}
+
 @test "S7: a lock run on a disk that is not guarded waits for late writes of its package" {
 	local pid
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
@@ -83,9 +92,11 @@ why_says() { [[ $(on b holdfast package why "$1") == *"$2"* ]]; }
 	runs_on a
 	drain_set 600s
 	on a holdfast package stop db
+	drains_long() { [[ $(on b "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock '{"op":"status"}') == *'"drain_ms":600000'* ]]; }
+	eventually drains_long
 	on b sh -c "echo \$\$ >$PWD/pid; exec holdfast lock run --wait 30 --device /dev/shared/db db -- touch $PWD/ran" 2>said 3>&- &
 	pid=$!
-	eventually grep -q 'waiting 600.0 s for late writes' said
+	eventually grep -q 'waiting 600.0 s for late writes' said || { cat said && false; }
 	on b kill "$(<pid)"
 	wait "$pid" || true
 	[ ! -e ran ]
@@ -1138,9 +1149,16 @@ guest_add() {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s' --set "GUARDED_DISK db $PWD/plain"
 	on a holdfast package add db --node a -- sleep 900
 	group=$(on a sh -c 'grep -oE "lock.[0-9a-f]{16}" /proc/$(pgrep -xf "sleep 900")/cgroup | head -1')
-	on a timeout 10 "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock \
-		"{\"op\":\"keep\",\"name\":\"db\",\"group\":\"$group\",\"wish\":\"hold\",\"guards\":1}" >said || true
-	jq -se 'any(.progress == "granted" and .unreserved)' said
+	asked_again() {
+		on a timeout 10 "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock \
+			"{\"op\":\"keep\",\"name\":\"db\",\"group\":\"$group\",\"wish\":\"hold\",\"guards\":1}" >said || true
+		cat said && grep -q granted said
+	}
+	# The next lockd cannot tell what the disk can do.
+	mv plain away
+	nodes restart a lockd
+	eventually asked_again
+	jq -se 'any(.unreserved)' said
 }
 
 @test "a disk that cannot reserve is not lost to the next lockd" {

@@ -28,7 +28,7 @@
 
 enum { PATIENCE_MS = 60000 };
 
-static char mark[16] = "held", packages[] = "/tmp/hold.XXXXXX", own[64];
+static char mark[32] = "held", packages[] = "/tmp/hold.XXXXXX", own[64];
 static int is_mounted = 1, is_full, has_loop, frees, refusals, hangs;
 
 /* The tool fails once, and then prints "done", unless there are `refusals` left. */
@@ -291,6 +291,30 @@ static void no_disk_leaves_the_care_of_lockd_without_a_mark(void **)
 	is_full = 0;
 }
 
+static void the_mark_tells_the_next_keeper_of_a_disk_that_cannot_reserve(void **)
+{
+	static const struct package package = { .name = "db" };
+	static struct cluster_conf conf = { .guards_count = 1, .guards[0].lock = "db" };
+	static const struct keeper keeper = { .package = &package,
+					      .conf = &conf,
+					      .group = "group" };
+	struct err why;
+
+	is_mounted = 0;
+	mark[0] = '\0';
+	for (int is_next = 0; is_next < 2; is_next++) {
+		int client;
+
+		assert_int_equal(hold_begin(&keeper, &why), 0);
+		client = request_await(HOLD_WAITING, is_next ? "\"resume\"" : "\"hold\"");
+		dprintf(client, "{\"v\":1,\"progress\":\"granted\",\"unreserved\":%s}\n",
+			is_next ? "false" : "true");
+		assert_int_equal(news_await(), HOLD_HELD);
+		assert_true(hold_is_unreserved());
+		close(client);
+	}
+}
+
 /* S5: a release without the mark would leave dirty pages unwritten, if lockd is away. */
 static void no_lock_is_held_without_its_mark(void **state)
 {
@@ -421,6 +445,7 @@ int main(void)
 		cmocka_unit_test(only_the_first_keeper_takes_disks_by_hand),
 		cmocka_unit_test(the_next_keeper_only_resumes),
 		cmocka_unit_test(no_disk_leaves_the_care_of_lockd_without_a_mark),
+		cmocka_unit_test(the_mark_tells_the_next_keeper_of_a_disk_that_cannot_reserve),
 		cmocka_unit_test(no_lock_is_held_without_its_mark),
 		cmocka_unit_test(the_mark_outlasts_a_revocation),
 		cmocka_unit_test(a_copy_by_hand_is_not_revoked),
