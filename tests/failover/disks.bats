@@ -51,10 +51,11 @@ load disks
 	noted '/dev/shared/db: drained'
 }
 
-# Set IO_DRAIN_TIME, and guard no disk.
+# drain_set MS: set IO_DRAIN_TIME, and guard no disk. The daemons restart for that.
 drain_set() {
-	must a apply "\"text\":$(sed "/GUARDED_DISK/d; /IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME $1" "$NODES/cluster.conf" | jq -Rs .)"
-	eventually on b grep -qx "IO_DRAIN_TIME $1" /var/lib/holdfast/cluster.conf
+	must a apply "\"text\":$(sed "/GUARDED_DISK/d; /IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME ${1}ms" "$NODES/cluster.conf" | jq -Rs .)"
+	await a ".timing.drain_ms == $1 and .quorate"
+	await b ".timing.drain_ms == $1 and .quorate"
 }
 
 # why_says NAME TEXT
@@ -66,7 +67,7 @@ why_says() { [[ $(on b holdfast package why "$1") == *"$2"* ]]; }
 	sed -i 's/time.sleep(600)/raise/' writer.py
 	db_add
 	runs_on a
-	drain_set 600s
+	drain_set 600000
 	chmod +t "$NODES/db.shared"
 	eventually test -x "$NODES/db.shared"
 	on a ss -K dst 10.13.0.252
@@ -78,8 +79,8 @@ why_says() { [[ $(on b holdfast package why "$1") == *"$2"* ]]; }
 @test "S5: a package that mounts by the agent Filesystem holds its lock" {
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	drain_set 100ms
-	eventually on a holdfast package add db --replace --node a --agent ocf:heartbeat:Filesystem,device=/dev/shared/db,directory=/run/db,fstype=ext4
+	drain_set 100
+	on a holdfast package add db --node a --agent ocf:heartbeat:Filesystem,device=/dev/shared/db,directory=/run/db,fstype=ext4
 	run ! on b holdfast lock run --wait 30 --device /dev/shared/db db -- true
 	[[ $output == *'its package holds it'* ]]
 }
@@ -90,10 +91,13 @@ why_says() { [[ $(on b holdfast package why "$1") == *"$2"* ]]; }
 	must a apply "\"text\":$(sed '/GUARDED_DISK/d' "$NODES/cluster.conf" | jq -Rs .)"
 	db_add
 	runs_on a
-	drain_set 600s
+	drain_set 600000
 	on a holdfast package stop db
 	drains_long() { [[ $(on b "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock '{"op":"status"}') == *'"drain_ms":600000'* ]]; }
 	eventually drains_long
+	# A stop does not wait for the release of a lockd that restarts.
+	is_free() { on b holdfast lock show --json db | jq -e '.state != "held"'; }
+	eventually is_free
 	on b sh -c "echo \$\$ >$PWD/pid; exec holdfast lock run --wait 30 --device /dev/shared/db db -- touch $PWD/ran" 2>said 3>&- &
 	pid=$!
 	eventually grep -q 'waiting 600.0 s for late writes' said || { cat said && false; }
@@ -114,7 +118,7 @@ awaits_lock_run() {
 }
 
 @test "S7: the wait for late writes begins anew when a lock run has released the lock" {
-	awaits_lock_run 1s
+	awaits_lock_run 1000
 	# The drain that began with the keeper passes during that of this command.
 	on b holdfast lock run --wait 30 --device /dev/shared/other other -- true
 	touch go
@@ -124,7 +128,7 @@ awaits_lock_run() {
 
 @test "S7: an IO_DRAIN_TIME that is raised reaches a package that waits for its lock" {
 	awaits_lock_run 0
-	drain_set 600s
+	drain_set 600000
 	touch go
 	eventually why_says db 'waits for late writes'
 }
