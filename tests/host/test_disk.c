@@ -317,11 +317,12 @@ static void test_stuck_then_late(void **)
 {
 	struct disk_world world;
 	const struct told *told;
+	mono_t first;
 
 	fake_set(&fake.is_shut, 1);
 	world_start(&world);
-	submit_stuck(&world, 1, DISK_WRITE, 5);
-	assert_int_equal(submit(&world, 2, DISK_WRITE, 6, in_ms(20)), 0);
+	first = submit_stuck(&world, 1, DISK_WRITE, 5);
+	assert_int_equal(submit(&world, 2, DISK_WRITE, 6, mono_add_ms(first, 20)), 0);
 	assert_int_equal(submit(&world, 3, DISK_WRITE, 7, MONO_NEVER), 0);
 	world_await(&world, 2);
 	expect(&world, 0, DISK_DONE, 1, RC_TIMEOUT);
