@@ -25,6 +25,9 @@ static pid_t child_ask(const struct keeper *keeper, const struct resource *resou
 	const pid_t pid = fork();
 	char byte;
 
+	/* Both do it, for the kill may come before the child has run. */
+	if (pid > 0)
+		setpgid(pid, pid);
 	if (pid)
 		return pid;
 	setpgid(0, 0);
