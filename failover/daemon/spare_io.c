@@ -29,8 +29,9 @@ static struct {
 	uv_work_t work;
 	json_t *texts; /* by file name; the worker's while it is not NULL */
 	char folder[PATH_MAX];
-	json_t *owed; /* the last texts, if they could not be written */
+	json_t *owed; /* the newest texts, until the worker takes them; also after it has failed */
 	int drops_records;
+	long claims;	  /* keepers_claims() when that was decided */
 	int lacks_a_mark; /* after the last work */
 	int error;
 } spares;
@@ -42,12 +43,14 @@ static int is_mark(const char *file)
 	return strcmp(ending, ".left") == 0 || strcmp(ending, ".detached") == 0;
 }
 
+/* S12: a start by hand may have come while the worker waited for the disk. Its claim comes before its record. */
 static int is_spare(const char *file)
 {
 	const char *ending = strrchr(file, '.') ?: "";
 
 	return strcmp(ending, ".conf") == 0 || is_mark(file) ||
-	       (strcmp(ending, "." KEEPERS_BY_HAND) == 0 && spares.drops_records && !spares.error);
+	       (strcmp(ending, "." KEEPERS_BY_HAND) == 0 && spares.drops_records && !spares.error &&
+		spares.claims == keepers_claims());
 }
 
 static void others_remove(void)
@@ -81,8 +84,8 @@ static int unsaved_note(void)
 
 int spares_take_over(void)
 {
-	const int may_lack = spares.texts || spares.lacks_a_mark ||
-			     (spares.is_outdated && !spares.again_at.ns);
+	const int may_lack = spares.texts || spares.lacks_a_mark || spares.is_outdated ||
+			     (spares.owed && !spares.again_at.ns);
 
 	if (!may_lack || unsaved_note() == 0)
 		return 0;
@@ -135,23 +138,22 @@ static void worked(uv_work_t *, int)
 {
 	char path[PATH_MAX];
 
-	if (!spares.lacks_a_mark && !spares.is_outdated)
+	if (!spares.lacks_a_mark && !spares.is_outdated && !spares.owed)
 		rmdir(keeper_path(path, KEEPER_UNSAVED, ""));
-	json_decref(spares.owed);
-	spares.owed = spares.error ? json_incref(spares.texts) : NULL;
+	if (spares.error)
+		daemon_log(DAEMON_WARN, "%s: %s; a start by hand would find an old file",
+			   spares.folder, strerror(spares.error));
+	if (spares.error && !spares.owed) {
+		spares.owed = json_incref(spares.texts);
+		spares.again_at = mono_add_ms(clock_now(), RETRY_MS);
+	}
 	json_decref(spares.texts);
 	spares.texts = NULL;
-	if (!spares.error)
-		return;
-	daemon_log(DAEMON_WARN, "%s: %s; a start by hand would find an old file", spares.folder,
-		   strerror(spares.error));
-	spares.is_outdated = 1;
 }
 
 void spares_outdate(void)
 {
 	spares.is_outdated = 1;
-	spares.again_at = (mono_t){ 0 };
 }
 
 static int doubted_nodes(void)
@@ -169,28 +171,18 @@ static void nodes_note(const char *package, const char *ending, int nodes)
 
 	snprintf(name, sizeof name, "%s.%s", package, ending);
 	if (nodes)
-		json_object_set_new(spares.texts, name, json_sprintf("%d\n", nodes));
+		json_object_set_new(spares.owed, name, json_sprintf("%d\n", nodes));
 }
 
-void spares_settle(void)
+/* Also while the worker is busy: once the node has halted, nothing tells what the log had. */
+static void owed_make(void)
 {
 	char name[PACKAGE_NAME_BYTES + 8];
 
-	if (!spares.is_outdated || spares.texts || (!packaged.world.is_quorate && !spares.owed) ||
-	    !is_due(spares.again_at))
-		return;
-	spares.again_at = mono_add_ms(clock_now(), RETRY_MS);
-	/* A halted clusterd may show an empty log. */
-	if (!packaged.world.is_quorate) {
-		spares.drops_records = 0;
-		spares.texts = json_incref(spares.owed);
-		uv_queue_work(&packaged.loop, &spares.work, work, worked);
-		return;
-	}
 	spares.is_outdated = 0;
-	spares.drops_records = hands_are_logged();
-	spares.texts = json_object();
-	cluster_file_path(spares.folder, "packages");
+	spares.again_at = (mono_t){ 0 };
+	json_decref(spares.owed);
+	spares.owed = json_object();
 	nodes_note(KEEPER_ANY, "detached", doubted_nodes());
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		nodes_note(packaged.world.packages[p]->name, "left",
@@ -198,8 +190,22 @@ void spares_settle(void)
 		nodes_note(packaged.world.packages[p]->name, "detached",
 			   mirror_detached(&packaged.world.states[p]));
 		snprintf(name, sizeof name, "%s.conf", packaged.world.packages[p]->name);
-		json_object_set_new(spares.texts, name, json_string(packaged.texts[p]));
+		json_object_set_new(spares.owed, name, json_string(packaged.texts[p]));
 	}
+}
+
+void spares_settle(void)
+{
+	/* A halted clusterd may show an empty log. */
+	if (spares.is_outdated && packaged.world.is_quorate)
+		owed_make();
+	if (!spares.owed || spares.texts || !is_due(spares.again_at))
+		return;
+	spares.claims = keepers_claims();
+	spares.drops_records = packaged.world.is_quorate && hands_are_logged();
+	spares.texts = spares.owed;
+	spares.owed = NULL;
+	cluster_file_path(spares.folder, "packages");
 	uv_queue_work(&packaged.loop, &spares.work, work, worked);
 }
 

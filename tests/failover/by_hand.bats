@@ -775,3 +775,22 @@ a_cannot_tell() {
 	run -1 on a strace -o /dev/null -e inject=clock_nanosleep:delay_exit=5s holdfast package give-back --stop db
 	[[ $output == *'did not stop in order: service db has not stopped within'* ]]
 }
+
+@test "S12: a slow disk loses no change from before a halt, and no record of a start by hand" {
+	local spares=$NODES/a/state/packages
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$spares/db.conf"
+	# The disk answers when strace ends.
+	on a sh -c 'exec timeout 300 strace -f -o /dev/null -e trace=fsync -e inject=fsync:delay_enter=300s -p $(pidof packaged)' 2>traced 3>&- &
+	eventually grep -q attached traced
+	on a holdfast package add first --set auto_run=no -- sleep 900
+	eventually compgen -G "$spares/first.conf.*"
+	on a holdfast package add second --set auto_run=no -- sleep 900
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	on a pkill -x strace
+	wait $! || true
+	eventually test -e "$spares/second.conf"
+	[ -e "$spares/db.by-hand" ]
+}
