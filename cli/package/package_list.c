@@ -7,22 +7,35 @@
 
 enum { REMARK_MS = 2000 }; /* a remark is not worth a long wait */
 
-/* Only the node of a copy knows with which file that has started. */
-static void outdated_mark(struct admin *admin, json_t *survey)
+/* NULL: no answer. */
+static json_t *node_ask(const char *op, const char *node)
+{
+	json_t *answer = NULL;
+	struct err ignored;
+
+	rpc_client_ask(&clusterd_daemon, op, json_pack("{s:s}", "on", node), REMARK_MS, &answer,
+		       &ignored);
+	return answer;
+}
+
+/* Only the node of a copy knows with which file that has started, and whether its addresses have a link. */
+static void copies_mark(struct admin *admin, json_t *survey)
 {
 	FOR_EACH_NODE (n, admin_listed(admin, "members")) {
-		json_t *answer = NULL, *it;
-		struct err ignored;
+		json_auto_t *outdated = node_ask("packages-outdated", admin->names[n]);
+		json_auto_t *here = outdated ? node_ask("packages-here", admin->names[n]) : NULL;
+		json_t *it;
 		size_t i;
 
-		rpc_client_ask(&clusterd_daemon, "packages-outdated",
-			       json_pack("{s:s}", "on", admin->names[n]), REMARK_MS, &answer,
-			       &ignored);
 		json_array_foreach (json_object_get(survey, "packages"), i, it) {
-			if (member_has(answer, "names", member_text(it, "name")))
+			const char *name = member_text(it, "name");
+			json_t *address = json_object_get(json_object_get(here, "unlinked"), name);
+
+			if (member_has(outdated, "names", name))
 				json_object_set_new(it, "outdated", json_true());
+			if (address && member_has(it, "on", admin->names[n]))
+				json_object_set(it, "unlinked", address);
 		}
-		json_decref(answer);
 	}
 }
 
@@ -105,6 +118,11 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 				 : "");
 		return text;
 	}
+	if (member_text(package, "unlinked")[0]) {
+		snprintf(text, size, "its address %s has no link; see holdfast status",
+			 member_text(package, "unlinked"));
+		return text;
+	}
 	if (package_proof_wait(admin, package, text, size))
 		return text;
 	if (member_is(package, "state", "starting")) {
@@ -157,7 +175,7 @@ static int list(struct admin *admin)
 	packages_update(admin->status, survey);
 	packages_doubt(admin->status, survey);
 	if (member_is_true(survey, "quorate"))
-		outdated_mark(admin, survey);
+		copies_mark(admin, survey);
 	output_begin(&admin->out, headings, 5);
 	json_array_foreach (json_object_get(survey, "packages"), i, it) {
 		char on[ADMIN_NAMES_BYTES], why[1024];
