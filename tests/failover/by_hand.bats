@@ -323,6 +323,22 @@ new_waits() {
 	new_waits
 }
 
+@test "S12: the record of a start by hand stays until the mark that replaces it is written" {
+	local spares=$NODES/a/state/packages
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$spares/db.conf"
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	nodes power off a
+	mkdir "$spares/db.detached"
+	nodes power on a
+	eventually on a cmhaltnode
+	on b cmruncl
+	logged a 'a start by hand would find an old file'
+	[ -e "$spares/db.by-hand" ]
+}
+
 @test "a node that returns with an old record stops no detached copy" {
 	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db --node a --node b --node c -- sleep 900

@@ -48,12 +48,14 @@ static void disks_that_hang_are_not_guarded(void **)
 {
 	const struct keeper keeper = { .order.stop_by = MONO_NEVER };
 	static const struct resource group = { .kind = RESOURCE_VOLUMES };
+	int kills = 0;
 
 	assert_true(storage_is_guarded_in_time(&keeper, &group, "vg", affirms));
 	assert_false(storage_is_guarded_in_time(&keeper, &group, "vg", hangs));
 	assert_false(storage_is_guarded_in_time(&keeper, &group, "vg", affirms));
-	while (wait(NULL) > 0)
-		continue;
+	for (int status; wait(&status) > 0;)
+		kills += WIFSIGNALED(status);
+	assert_int_equal(kills, 1);
 }
 
 int main(void)
