@@ -113,9 +113,11 @@ static const struct resource *first_unnamed(const struct package *old, const str
 static int values_check(struct change *change, const struct package *old, unsigned p)
 {
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++) {
-		const char *name = value_lacking(brought[p], n);
+		/* One that is unknown already holds up no change. */
+		const char *name = value_lacking(brought[p], n,
+						 value_lacking(old, n, false) != NULL);
 
-		if (change->world.states[p].copies[n].state && name && !value_lacking(old, n))
+		if (change->world.states[p].copies[n].state && name && !value_lacking(old, n, true))
 			return err_set(
 				&change->err, RC_STATE,
 				"set it there with cmsetresource, or stop the package first",

@@ -9,6 +9,7 @@
  * this node knew then, and yields to what another node has set unseen.
  */
 #include <errno.h>
+#include <math.h>
 #include <unistd.h>
 
 #include "base/text.h"
@@ -215,10 +216,12 @@ static int value_put(struct change *change, unsigned v, const json_t *value, uns
 	return 0;
 }
 
+/* Agents set fractions and INFINITY too. */
 static int criterion_holds(const struct package_criterion *criterion, const char *value)
 {
 	char *end;
-	const long long number = strtoll(value, &end, 10);
+	const long double number = strtold(value, &end);
+	const int is_number = end != value && (isfinite(number) || (isinf(number) && !*end));
 	const int difference = (number > criterion->limit) - (number < criterion->limit);
 	const int holds[] = {
 		[IS_EQUAL] = difference == 0, [IS_UNEQUAL] = difference != 0,
@@ -229,14 +232,20 @@ static int criterion_holds(const struct package_criterion *criterion, const char
 	if (strcmp(value, "unknown") == 0)
 		return !criterion->is_before_start;
 	return criterion->test == IS_UP ? strcmp(value, "up") == 0
-					: end != value && holds[criterion->test];
+					: is_number && holds[criterion->test];
 }
 
-const char *value_lacking(const struct package *package, unsigned node)
+/* A monitor that stops removes its value. That is no failure of what runs. */
+static int value_bars(const struct package_criterion *criterion, const char *value, bool runs)
+{
+	return !criterion_holds(criterion, value) && !(runs && strcmp(value, "unknown") == 0);
+}
+
+const char *value_lacking(const struct package *package, unsigned node, bool runs)
 {
 	for (unsigned c = 0; c < package->criteria_count; c++)
-		if (!criterion_holds(&package->criteria[c],
-				     value_of(node, package->criteria[c].name)))
+		if (value_bars(&package->criteria[c], value_of(node, package->criteria[c].name),
+			       runs))
 			return package->criteria[c].name;
 	return NULL;
 }
@@ -248,7 +257,8 @@ static void failures_foresee(struct plan_world *world, unsigned node, const char
 	FOR_EACH_PACKAGE (p, world)
 		for (unsigned c = 0; c < world->packages[p]->criteria_count; c++)
 			if (strcmp(world->packages[p]->criteria[c].name, name) == 0 &&
-			    !criterion_holds(&world->packages[p]->criteria[c], value))
+			    value_bars(&world->packages[p]->criteria[c], value,
+				       world->states[p].copies[node].state != COPY_HALTED))
 				world->states[p].copies[node].lacks = FAILURE_VALUE;
 }
 
@@ -636,7 +646,7 @@ int value_fact(const struct package *package, struct turn_fact *fact)
 		are_all_up &= !flaps && member_is_true(subnets.up, name);
 		is_any_changing |= is_changing;
 	}
-	if (value_lacking(package, packaged.self))
+	if (value_lacking(package, packaged.self, fact->state != COPY_HALTED))
 		fact->lacks = FAILURE_VALUE;
 	if (package->type == PACKAGE_PROMOTABLE && (is_promoted || !is_any_changing))
 		promotion_fact(package, fact);

@@ -93,6 +93,19 @@ resource_fails() {
 	run ! is_off a
 }
 
+@test "nor does one whose monitor stops, and the package runs on" {
+	[ -x /usr/lib/ocf/resource.d/pacemaker/attribute ] || skip "needs the agents of Pacemaker"
+	added+=(probe)
+	on a holdfast package add probe --node a --agent ocf:pacemaker:attribute,name=load,active_value=0.5,inactive_value=unknown
+	begin yes : : 'generic_resource_name load' 'generic_resource_evaluation_type before_package_start' 'generic_resource_up_criteria ">0"'
+	on a holdfast package stop probe
+	[ "$(on a cmgetresource -r load -n a)" = unknown ]
+	package_is a db '.settled and .on == ["a"]'
+	on a holdfast package stop db
+	run ! on a holdfast package start db
+	run ! has_said 'a resets itself'
+}
+
 fail_fast_set() {
 	sed -i "s/^node_fail_fast_enabled.*/node_fail_fast_enabled $1/" db.conf
 	op b package-apply "texts: [$(jq -Rs . db.conf)]"
