@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "failover/keeper/keeper_core_parts.h"
+#include "failover/package_names_wire.h"
 
 enum { START_PAUSE_MS = 500 }; /* between two restarts */
 enum { FROZEN_LOOK_MS = 100 };
@@ -194,7 +195,8 @@ int keep_has_begun(const struct keeper_core *core)
 	return 0;
 }
 
-/* Does it use a disk that no reservation guards? An agent such as ZFS may, and so may whatever needs takeover_proof all. */
+/* Does it use a disk that no reservation guards? The server of a mount has one. An agent such as ZFS may, and so may
+ * whatever needs takeover_proof all. */
 static int has_open_disk(const struct keeper_core *core)
 {
 	for (unsigned i = 1; i <= core->count; i++) {
@@ -203,8 +205,10 @@ static int has_open_disk(const struct keeper_core *core)
 		const int is_unknown = it->kind == RESOURCE_AGENT && !use.address &&
 				       (it->agent.is_disks_only ||
 					resource_reach(it) == REACH_BEYOND_DISKS);
+		const int stores = package_mount_point(it) && !package_mount_is_in_memory(it);
 
-		if ((use.device || use.group || is_unknown) && core->needs[i] & PROVEN_PROCESSES)
+		if ((stores || use.device || use.group || is_unknown) &&
+		    core->needs[i] & PROVEN_PROCESSES)
 			return 1;
 	}
 	return core->run.is_unreserved || core->package->waits_for_all;

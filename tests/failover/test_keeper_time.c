@@ -258,6 +258,12 @@ static void a_disk_without_a_reservation_waits_for_late_writes(void **)
 		{ "agent_name f\nagent_type ocf:heartbeat:Filesystem\nagent_parameter device "
 		  "/dev/x\n",
 		  0, 0, 1, 0 },
+		{ "fs_name host:/x\nfs_directory /x\n", 0, 0, 1, 0 },
+		{ "agent_name f\nagent_type ocf:heartbeat:Filesystem\nagent_parameter device "
+		  "host:/x\n"
+		  "agent_parameter directory /x\n",
+		  0, 0, 1, 0 },
+		{ "fs_name tmpfs\nfs_directory /x\nfs_type tmpfs\n", 0, 0, 0, 0 },
 		{ AGENT, 0, 0, 1, 0 },
 		{ AGENT "agent_disks_only yes\n", 0, 0, 1, 0 },
 		{ "agent_name i\nagent_type ocf:heartbeat:IPaddr2\nagent_parameter ip 192.0.2.1\n",
