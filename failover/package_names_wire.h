@@ -102,6 +102,10 @@ const char *package_resources_pid_file(const struct resource *a, const struct re
 const char *resource_address(const struct resource *r);
 int package_addresses_same(const char *a, const char *b);
 
+/* Such a text without what stands around the address. Returns `address`. */
+enum { PACKAGE_ADDRESS_BYTES = 64 };
+const char *package_address_cut(const char *text, char address[PACKAGE_ADDRESS_BYTES]);
+
 /* Do two resources of one kind take the same address, volumes and mount point, bound in the same way, and two agents the same device, instance and pid file? */
 int package_resources_take_the_same(const struct resource *a, const struct resource *b);
 

@@ -11,13 +11,19 @@
 #include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 
-/* A script of Heartbeat 1 takes ADDRESS/BITS/INTERFACE. */
+/* A script of Heartbeat 1 takes ADDRESS/BITS/INTERFACE. The shell of an agent drops blanks. */
+const char *package_address_cut(const char *text, char address[PACKAGE_ADDRESS_BYTES])
+{
+	text += strspn(text, " \t");
+	snprintf(address, PACKAGE_ADDRESS_BYTES, "%.*s", (int)strcspn(text, "/ \t"), text);
+	return address;
+}
+
 static size_t address_read(const char *text, uint8_t bytes[CLUSTER_IP_BYTES])
 {
-	char address[64];
+	char address[PACKAGE_ADDRESS_BYTES];
 
-	snprintf(address, sizeof address, "%.*s", (int)strcspn(text, "/"), text);
-	return cluster_conf_ip(address, bytes);
+	return cluster_conf_ip(package_address_cut(text, address), bytes);
 }
 
 int package_addresses_same(const char *a, const char *b)

@@ -28,14 +28,13 @@ static int is_link_local(const struct ip *ip)
 /* IPaddr2 with lvs_support keeps a stopped address on the loopback interface. */
 static int address_find(const char *given, unsigned device, int removes, struct err *err)
 {
-	char interface[IFNAMSIZ], address[64];
+	char interface[IFNAMSIZ], address[PACKAGE_ADDRESS_BYTES];
 	struct netlink_address *all;
 	size_t count;
 	struct ip ip;
 	int rc;
 
-	snprintf(address, sizeof address, "%.*s", (int)strcspn(given, "/"), given);
-	if (ip_read(&ip, address) || (!device && is_link_local(&ip)))
+	if (ip_read(&ip, package_address_cut(given, address)) || (!device && is_link_local(&ip)))
 		return 0;
 	rc = netlink_addresses_await(&all, &count);
 	if (rc)

@@ -146,6 +146,19 @@ detach_hangs() {
 	nodes ask b packages | jq -e '.packages[0].state == "detached"'
 }
 
+@test "S5: a new word begins the drain anew" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'IO_DRAIN_TIME 100ms'
+	on a holdfast package add db -- sleep 900
+	on a holdfast package detach
+	nodes power off a
+	await b 'all(.nodes[0].channels[]; .state == "down") and .members == ["b"]'
+	forgets() { nodes ask b package-forget "\"name\":\"db\",\"node\":\"a\"$1" | tee /dev/stderr | jq -e "$2"; }
+	eventually forgets '' '.cause == "busy"'
+	beats_pass b 4
+	forgets ',"anew":true' '.cause == "busy"'
+	eventually forgets '' .ok
+}
+
 @test "S5: forget takes no word for a node that answers again during the question" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900

@@ -178,6 +178,7 @@ static void rules_across_packages(void **)
 								.heartbeats[0].ip = "10.0.0.1" } };
 	static const char *const cases[][3] = {
 		{ "ip_address fd00::1", "ip_address fd00:0::1", "in package p too" },
+		{ "ip_address 10.0.0.5", AGENT("IPaddr2") "ip \" 10.0.0.5 \"", "is in package" },
 		{ "ip_address fd00::1", AGENT("IPaddr2") "ip fd00:0::1",
 		  "::1 is in package p too" },
 		{ "vg data", AGENT("LVM-activate") "vgname data", "data is in package p too" },
