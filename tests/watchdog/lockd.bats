@@ -122,7 +122,7 @@ petted_for() {
 	jq -e '.lease.expiry == "node" and .pill_ms > 5000' "$dir/status"
 	printf x | dd of="$dir/disk" bs=1 seek=60 conv=notrunc status=none
 	eventually traced '^sysrq b$'
-	grep -q 'lockd-1-[0-9a-f]*: LATE' "$dir/log"
+	eventually grep -q 'lockd-1-[0-9a-f]*: LATE' "$dir/log"
 }
 
 @test "a lockd that is killed and not begun anew resets the machine; one that is, does not" {
