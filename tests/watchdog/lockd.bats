@@ -173,7 +173,7 @@ petted_for() {
 	eventually grep -q 'slot watched' "$dir/a.log"
 	in_jail kill -TERM "$(cat "$dir/a.pid")"
 	eventually traced '^sysrq b$'
-	grep -q 'lockd-1-[0-9a-f]*: LATE' "$dir/log"
+	eventually grep -q 'lockd-1-[0-9a-f]*: LATE' "$dir/log"
 }
 
 @test "expiry node: a lockd that follows a killed one, and is stopped at once, says goodbye on the disks" {
@@ -220,7 +220,7 @@ petted_for() {
 	eventually traced '^sysrq b$'
 	cat "$dir/sent" "$dir/a.log"
 	jq -se '[.[].progress] == ["posted", "delivered", null] and .[2].outcome == "accepted"' "$dir/sent"
-	grep -q 'lockd-1-[0-9a-f]*-pill: LATE' "$dir/log"
+	eventually grep -q 'lockd-1-[0-9a-f]*-pill: LATE' "$dir/log"
 	run ! grep -q 'lockd-1-[0-9a-f]*: LATE' "$dir/log"
 	# The last words are on the disk.
 	holdfast disk lastwords "$dir/disk" >"$dir/words"
@@ -235,7 +235,7 @@ petted_for() {
 	eventually traced '^sysrq b$'
 	grep -q 'slot 1 holds what this machine never wrote' "$dir/a.log"
 	# It is not the lease that ends it.
-	grep -q 'lockd-1-[0-9a-f]*-pill: LATE' "$dir/log"
+	eventually grep -q 'lockd-1-[0-9a-f]*-pill: LATE' "$dir/log"
 }
 
 # dying: the heartbeat of node 1 as it is once a pill that ends it has been acknowledged (format-disk.md)
