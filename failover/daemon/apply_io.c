@@ -113,11 +113,9 @@ static const struct resource *first_unnamed(const struct package *old, const str
 static int values_check(struct change *change, const struct package *old, unsigned p)
 {
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++) {
-		/* One that is unknown already holds up no change. */
-		const char *name = value_lacking(brought[p], n,
-						 value_lacking(old, n, false) != NULL);
+		const char *name = value_newly_lacking(old, brought[p], n);
 
-		if (change->world.states[p].copies[n].state && name && !value_lacking(old, n, true))
+		if (change->world.states[p].copies[n].state && name)
 			return err_set(
 				&change->err, RC_STATE,
 				"set it there with cmsetresource, or stop the package first",

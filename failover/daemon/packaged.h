@@ -412,8 +412,9 @@ int subnets_settle(void);
 /* Is it too early to tell whether this node has a subnet of that package, or has it when others do not? */
 int subnets_are_in_doubt(unsigned p);
 
-/* The first generic resource of the package that is not up on that node; NULL: none. If it `runs`, one that is unknown counts as up. */
-const char *value_lacking(const struct package *package, unsigned node, bool runs);
+/* For a copy that runs there: a generic resource that is not up by the next file, and was no obstacle by the old one. NULL: none. */
+const char *value_newly_lacking(const struct package *old, const struct package *next,
+				unsigned node);
 
 /* Call it after machine_fact(). Returns whether the package has all that it needs here. */
 int value_fact(const struct package *package, struct turn_fact *fact);

@@ -101,6 +101,11 @@ resource_fails() {
 	on a holdfast package stop probe
 	[ "$(on a cmgetresource -r load -n a)" = unknown ]
 	package_is a db '.settled and .on == ["a"]'
+	echo 'priority 7' >>db.conf
+	on a cmapplyconf -f -P "$PWD/db.conf"
+	printf '%s\n' 'generic_resource_name san' 'generic_resource_evaluation_type before_package_start' >>db.conf
+	run ! on a cmapplyconf -f -P "$PWD/db.conf"
+	[[ $output == *'generic resource san is not up'* ]]
 	on a holdfast package stop db
 	run ! on a holdfast package start db
 	run ! has_said 'a resets itself'
