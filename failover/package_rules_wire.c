@@ -452,7 +452,7 @@ int package_has_lock(const struct package *package, const struct cluster_conf *c
 	for (unsigned r = 0; r < package->resources_count; r++) {
 		const struct resource_use use = resource_use(&package->resources[r]);
 
-		if (use.device || use.group || package->resources[r].kind == RESOURCE_FILE_SYSTEM)
+		if (use.source || use.group || package->resources[r].kind == RESOURCE_FILE_SYSTEM)
 			return conf->disks_count && package->type == PACKAGE_FAILOVER;
 	}
 	return 0;

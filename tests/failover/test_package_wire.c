@@ -170,6 +170,26 @@ static void placement_is_nothing_to_a_keeper(void **)
 #define MYSQL_Y "agent_name y\nagent_type ocf:heartbeat:mysql\nagent_parameter "
 #define SCRIPT(name) "agent_name x\nagent_type heartbeat:" name "\nagent_parameter "
 
+static void whatever_stores_takes_a_lock(void **)
+{
+	static const struct cluster_conf conf = { .disks_count = 1 };
+	static const char *const cases[] = {
+		"vg data",
+		"fs_name nfs:/x\nfs_directory /a",
+		AGENT("LVM") "volgrpname data",
+		AGENT("LVM-activate") "vgname data",
+		AGENT("Filesystem") "device /dev/sdb",
+		AGENT("Filesystem") "device nfs:/x",
+	};
+
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		assert_int_equal(read_as(&p, "p", cases[i]), 0);
+		assert_true(package_has_lock(&p, &conf));
+	}
+	assert_int_equal(read_as(&p, "p", AGENT("IPaddr2") "ip 10.0.0.5"), 0);
+	assert_false(package_has_lock(&p, &conf));
+}
+
 static void rules_across_packages(void **)
 {
 	static const struct cluster_conf conf = { .node_set = 1,
@@ -463,6 +483,7 @@ int main(void)
 		cmocka_unit_test(secrets_are_left_out),
 		cmocka_unit_test(withheld_values_do_not_clash),
 		cmocka_unit_test(placement_is_nothing_to_a_keeper),
+		cmocka_unit_test(whatever_stores_takes_a_lock),
 		cmocka_unit_test(rules_across_packages),
 		cmocka_unit_test(arrays_become_resources),
 		cmocka_unit_test(sgconf_is_written_out),
