@@ -197,12 +197,33 @@ static int own_folders_check(const struct package *package, struct err *err)
 	return 0;
 }
 
+/* The shell of an agent drops such a blank. So the agent would take something else than is compared here. */
+static const char *padded_name(const struct resource *resource)
+{
+	const struct resource_use use = resource_use(resource);
+	const char *const names[] = { use.source, use.group, use.volume,
+				      package_mount_point(resource) };
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+		const char *name = names[i];
+
+		if (name && *name &&
+		    (strchr(" \t", *name) || strchr(" \t", name[strlen(name) - 1])))
+			return name;
+	}
+	return NULL;
+}
+
 /* What would lead past the rules across packages. It is no fault of the text, so the log may hold such a one, and an apply mends it. */
-static int mounts_check(const struct package *package, struct err *err)
+static int storage_check(const struct package *package, struct err *err)
 {
 	for (unsigned i = 0; i < package->resources_count; i++) {
 		const struct resource *it = &package->resources[i];
 
+		if (padded_name(it))
+			return err_set(err, RC_CONFIG, "remove that blank",
+				       "package %s: \"%s\" begins or ends with a blank",
+				       package->name, padded_name(it));
 		if (options_move(package_mount_options(it)))
 			return err_set(err, RC_CONFIG, "use bind",
 				       "package %s: no stop could undo the option move",
@@ -350,7 +371,7 @@ int packages_check(const struct package *const *packages, size_t count,
 	for (size_t i = 0; i < all.count; i++) {
 		if (cluster_check(all.packages[i], conf, err) || dependencies_check(&all, i, err) ||
 		    local_files_check(all.packages[i], all.packages[i], err) ||
-		    own_folders_check(all.packages[i], err) || mounts_check(all.packages[i], err))
+		    own_folders_check(all.packages[i], err) || storage_check(all.packages[i], err))
 			return RC_CONFIG;
 		for (size_t k = 0; k < i; k++)
 			if (packages_pair_check(all.packages[i], all.packages[k], err))
