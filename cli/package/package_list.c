@@ -2,6 +2,8 @@
  *
  * package_list.c - `holdfast package list`: which packages there are, and where they run.
  */
+#include <stdarg.h>
+
 #include "cli/package/cmd_package.h"
 #include "cluster/client/clusterd_client_io.h"
 
@@ -39,6 +41,18 @@ static void copies_mark(struct admin *admin, json_t *survey)
 	}
 }
 
+__attribute__((format(printf, 3, 4))) static void remark_append(char *text, size_t size,
+								const char *format, ...)
+{
+	va_list values;
+
+	if (text[0])
+		snprintf(text + strlen(text), size - strlen(text), "; ");
+	va_start(values, format);
+	vsnprintf(text + strlen(text), size - strlen(text), format, values);
+	va_end(values);
+}
+
 /* The failures on nodes where it may still start. Status tells of the other nodes. */
 static void failures_append(const json_t *package, char *text, size_t size)
 {
@@ -47,12 +61,10 @@ static void failures_append(const json_t *package, char *text, size_t size)
 
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
 		const long long count = member_number(copy, "failures");
-		const size_t used = strlen(text);
 
 		if (count && member_is_true(copy, "switching"))
-			snprintf(text + used, size - used, "%s%lld failure%s on %s",
-				 used ? "; " : "", count, count == 1 ? "" : "s",
-				 member_text(copy, "name"));
+			remark_append(text, size, "%lld failure%s on %s", count,
+				      count == 1 ? "" : "s", member_text(copy, "name"));
 	}
 }
 
@@ -118,11 +130,6 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 				 : "");
 		return text;
 	}
-	if (member_text(package, "unlinked")[0]) {
-		snprintf(text, size, "its address %s has no link; see holdfast status",
-			 member_text(package, "unlinked"));
-		return text;
-	}
 	if (package_proof_wait(admin, package, text, size))
 		return text;
 	if (member_is(package, "state", "starting")) {
@@ -151,11 +158,12 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		words = "a copy is detached";
 	else if (member_is(package, "state", "detached"))
 		words = "as last seen; nobody watches it";
+	snprintf(text, size, "%s", words);
+	if (member_text(package, "unlinked")[0])
+		remark_append(text, size, "its address %s has no link",
+			      member_text(package, "unlinked"));
 	if (member_is_true(package, "outdated"))
-		snprintf(text, size, "%s%sruns as an earlier file said, until its next start",
-			 words, words[0] ? "; " : "");
-	else
-		snprintf(text, size, "%s", words);
+		remark_append(text, size, "runs as an earlier file said, until its next start");
 	failures_append(package, text, size);
 	return text;
 }

@@ -93,6 +93,25 @@ static void failures_show(struct admin *admin, const json_t *package)
 			  member_text(package, "name"), text, member_text(package, "name"));
 }
 
+/* The planner sees only a monitored_subnet. */
+static void links_show(struct admin *admin, const char *name, const json_t *nodes)
+{
+	json_auto_t *heres = packages_heres(admin->status);
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (nodes, i, it) {
+		const char *node = member_text(it, "name");
+		const char *ip = package_unlinked(heres, name, node);
+
+		if (ip[0])
+			admin_say(admin, "warning",
+				  "warning: the address %s has no link on %s; only a "
+				  "monitored_subnet keeps %s away from there",
+				  ip, node, name);
+	}
+}
+
 static int why(struct admin *admin)
 {
 	const char *name = admin->cli->args[0];
@@ -113,6 +132,7 @@ static int why(struct admin *admin)
 	if (rc == 0) {
 		nodes_show(&admin->out, json_object_get(answer, "nodes"), is_promotable);
 		failures_show(admin, package);
+		links_show(admin, name, json_object_get(answer, "nodes"));
 	}
 	if (rc == 0 && member_is(package, "state", "halted") &&
 	    !member_is_true(package, "auto_run"))

@@ -516,9 +516,20 @@ static void step_tell(struct admin *admin, json_t *step)
 	json_object_set_new(step, "script", script);
 }
 
-void steps_links_warn(struct admin *admin, const json_t *answer)
+json_t *packages_heres(const json_t *status)
 {
 	enum { HERE_MS = 2000 };
+
+	return clusterd_ask_all(status, "packages-here", HERE_MS);
+}
+
+const char *package_unlinked(const json_t *heres, const char *package, const char *node)
+{
+	return member_text(json_object_get(json_object_get(heres, node), "unlinked"), package);
+}
+
+void steps_links_warn(struct admin *admin, const json_t *answer)
+{
 	json_t *heres = NULL, *it;
 	size_t i;
 
@@ -527,8 +538,8 @@ void steps_links_warn(struct admin *admin, const json_t *answer)
 
 		if (!member_is(it, "action", "start"))
 			continue;
-		heres = heres ?: clusterd_ask_all(admin->status, "packages-here", HERE_MS);
-		ip = member_text(json_object_get(json_object_get(heres, node), "unlinked"), name);
+		heres = heres ?: packages_heres(admin->status);
+		ip = package_unlinked(heres, name, node);
 		if (ip[0])
 			admin_say(admin, "warning",
 				  "warning: %s cannot start on %s: the network of %s has no link "

@@ -41,6 +41,12 @@ void packages_doubt(const json_t *status, json_t *survey);
 /* The answer to "package-here" of a node; NULL if it gives none. */
 json_t *package_here(const char *package, const char *node, struct err *err);
 
+/* The answers to "packages-here", by the names of the nodes that give one. `status` is clusterd's. */
+json_t *packages_heres(const json_t *status);
+
+/* By those: an address of the package whose interface has no link on that node; "": none is known. */
+const char *package_unlinked(const json_t *heres, const char *package, const char *node);
+
 /* The answer to "package-script" of a node, if it has found a flaw; else NULL. A probe that fails is a flaw without an
  * `effect`. A node that is silent by clusterd's `status` is not asked. */
 json_t *package_script(const json_t *status, const char *package, const char *node);

@@ -129,7 +129,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'up +service one .0 of 2 restarts' package show one
 	nodes unplug a 2
 	eventually says 0 'no link +address 10.13.2.77' package show one
-	says 0 'its address 10.13.2.77 has no link' package list one
+	on a cmmodpkg -d one
+	says 0 'auto_run is disabled; its address 10.13.2.77 has no link' package list one
+	on a cmmodpkg -e one
+	says 0 'address 10.13.2.77 has no link on a' package why one
 	run on b holdfast status
 	nodes plug a 2
 	[[ $output == *'package one: its address 10.13.2.77 has no link on a'* ]]
