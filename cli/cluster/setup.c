@@ -263,7 +263,9 @@ static int first_view_make(struct admin *admin, unsigned creator)
 	if (rc)
 		return rc;
 	arbiters_tell(admin, creator);
-	rc = admin_ask(admin, creator, "create", NULL, NULL);
+	rc = admin_ask_aloud(
+		admin, creator, "create", NULL,
+		"the first view, which needs each node and arbiter; see holdfast status");
 	return rc == RC_BUSY ? admin_await(admin, creator, "make a view", has_view, NULL) : rc;
 }
 

@@ -74,6 +74,18 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	joins b
 }
 
+@test "create tells that it waits for the first view" {
+	nodes up 2 --bare
+	inviting a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$(nodes url lock)" --member-timeout 4
+	nodes stop a lockd
+	on b holdfast cluster join 10.13.1.1 --timeout 120 <<<"$token" 3>&- &
+	local joiner=$!
+	eventually grep 'Waiting for the first view' invited
+	nodes start a lockd
+	invited
+	wait "$joiner"
+}
+
 @test "from cmquerycl to cmdeleteconf; a token is good once for each node" {
 	nodes up 3 --bare
 	on a cmquerycl -c sg -n a=10.13.1.1 -n b=10.13.1.2 -n c=10.13.1.3 -L "$(nodes url lock)" -C "$PWD/sg.conf"
