@@ -201,6 +201,18 @@ static void oids_are_read_strictly(void **)
 	assert_true(oid_make(".1.3.4294967295").ids[2] == UINT32_MAX);
 }
 
+/* RFC 2578, 3.5 */
+static void an_oid_has_up_to_128_numbers(void **)
+{
+	char text[2 * 129];
+	struct oid oid;
+
+	for (size_t i = 0; i < sizeof text; i += 2)
+		memcpy(text + i, ".1", 2);
+	assert_int_equal(oid_read(text, sizeof text - 2, &oid), 0);
+	assert_int_equal(oid_read(text, sizeof text, &oid), RC_CONFIG);
+}
+
 /* ---- plugs ---- */
 
 static void plug(const char *text, int64_t unit, int rc, uint32_t first, uint32_t second,
@@ -422,6 +434,7 @@ int main(void)
 		cmocka_unit_test(refuses_what_is_incomplete),
 		cmocka_unit_test(templates_fill_and_match),
 		cmocka_unit_test(oids_are_read_strictly),
+		cmocka_unit_test(an_oid_has_up_to_128_numbers),
 		cmocka_unit_test(plugs_have_one_name),
 		cmocka_unit_test(only_off_is_off),
 		cmocka_unit_test(a_mute_witness_proves_nothing),
