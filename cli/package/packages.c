@@ -337,12 +337,13 @@ const char *package_failure_words(const json_t *copy)
 
 void package_reason(const json_t *package, int of_failures, char *text, size_t size)
 {
-	json_t *copy;
+	json_auto_t *sayers = json_object(); /* the nodes, by what they say */
+	json_t *copy, *nodes;
+	const char *words;
 	size_t i;
 
 	text[0] = '\0';
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
-		size_t used = strlen(text);
 		struct err ignored;
 		json_t *here;
 
@@ -353,9 +354,15 @@ void package_reason(const json_t *package, int of_failures, char *text, size_t s
 		here = package_here(member_text(package, "name"), member_text(copy, "name"),
 				    &ignored);
 		if (member_text(here, "text")[0])
-			snprintf(text + used, size - used, "%son %s: %s", used ? "; " : "",
-				 member_text(copy, "name"), member_text(here, "text"));
+			member_add(sayers, member_text(here, "text"), member_text(copy, "name"));
 		json_decref(here);
+	}
+	json_object_foreach (sayers, words, nodes) {
+		const size_t used = strlen(text);
+		char names[ADMIN_NAMES_BYTES];
+
+		snprintf(text + used, size - used, "%son %s: %s", used ? "; " : "",
+			 member_list(sayers, words, names, sizeof names), words);
 	}
 	if (!text[0])
 		snprintf(text, size, "%s", member_text(package, "why"));

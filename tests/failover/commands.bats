@@ -84,7 +84,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 @test "the row of a package that has failed on all nodes has the cause and the next step" {
 	run ! package add broken -- sh -c 'exit 7'
 	eventually is broken '.state == "failed"'
-	says 0 'on a: .*exit status 7.*on b: .*exit status 7.*; mend that, then: holdfast package start broken$' package list broken
+	says 0 'on a, b: [^;]*exit status 7[^;]*; mend that, then: holdfast package start broken$' package list broken
 	says 2 'there is no package b; that is a node' package start broken b
 	drop broken
 }
