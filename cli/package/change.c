@@ -75,6 +75,17 @@ static int is_among(const json_t *names, const char *name)
 	return 0;
 }
 
+/* Two looks do not show the order of what has happened between them. This is the likely one. */
+enum rank { RANK_WAS_HALTING, RANK_HALTED, RANK_OTHER, RANKS };
+
+static enum rank rank_of(const json_t *copy, const json_t *former)
+{
+	if (!member_is(copy, "state", "halted"))
+		return RANK_OTHER;
+	return package_has_copy(former, member_text(copy, "name"), "halting") ? RANK_WAS_HALTING
+									      : RANK_HALTED;
+}
+
 unsigned change_tell(struct admin *admin, const json_t *names, const json_t *before,
 		     const json_t *now)
 {
@@ -82,8 +93,7 @@ unsigned change_tell(struct admin *admin, const json_t *names, const json_t *bef
 	json_t *package, *copy;
 	size_t i, k;
 
-	/* What has stopped comes first. */
-	for (int is_halted = 1; is_halted >= 0; is_halted--) {
+	for (enum rank rank = 0; rank < RANKS; rank++) {
 		json_array_foreach (json_object_get(now, "packages"), i, package) {
 			const char *name = member_text(package, "name");
 			const json_t *former = member_named(before, "packages", name);
@@ -94,10 +104,10 @@ unsigned change_tell(struct admin *admin, const json_t *names, const json_t *bef
 				const char *node = member_text(copy, "name"),
 					   *state = member_text(copy, "state");
 
-				if (member_is(copy, "state", "halted") != is_halted ||
+				if (rank_of(copy, former) != rank ||
 				    (member_named(former, "nodes", node)
 					     ? package_has_copy(former, node, state)
-					     : is_halted))
+					     : rank != RANK_OTHER))
 					continue;
 				count++;
 				output_line(&admin->out, STYLE_FAINT, "  %s on %s: %s", name, node,
