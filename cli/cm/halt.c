@@ -401,6 +401,30 @@ static void outages_warn(struct admin *admin, const json_t *survey, nodes_t node
 	json_decref(plan);
 }
 
+/* A node that has just started can take no lock yet. Its packages would be down for that long. */
+static void successors_await(struct admin *admin, nodes_t nodes)
+{
+	struct err ignored;
+	json_auto_t *survey = packages_survey(admin->status, NULL, &ignored);
+	json_auto_t *plan = packages_plan(survey, "halt", admin_array(admin, nodes), &ignored);
+	nodes_t successors = 0;
+	const json_t *step;
+	size_t i;
+
+	json_array_foreach (json_object_get(plan, "steps"), i, step) {
+		const json_t *package = member_named(survey, "packages",
+						     member_text(step, "package"));
+
+		FOR_EACH_NODE (n, admin_listed(admin, "members"))
+			if (member_is(step, "action", "start") &&
+			    member_is(step, "node", admin->names[n]) &&
+			    member_is_true(package, "locked"))
+				successors |= node_bit(n);
+	}
+	FOR_EACH_NODE (n, successors)
+		json_decref(admin_status_with_disk(admin, n));
+}
+
 int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 {
 	const int has_packages = member_is_true(admin->status, "packages") ||
@@ -412,6 +436,8 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 
 	if (is_forced && halt_detaches)
 		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "say -f or -d");
+	if (has_packages && is_forced && !is_all)
+		successors_await(admin, nodes);
 	survey = has_packages ? packages_survey(admin->status, NULL, &admin->err) : NULL;
 	FOR_EACH_NODE (n, nodes) {
 		json_t *status = rc ? NULL : admin_status(admin, n);

@@ -314,6 +314,18 @@ packages() {
 	wait $!
 }
 
+@test "so does a halt, if that node is to take a lock" {
+	answer package-plan '{steps: [{action: "start", node: "b", package: "db"}]}'
+	mv b.status ready
+	jq '.arbiters = [{kind: "disk", state: "down", why: "lockd has no slot on its disks (watching)"}]' ready >b.status
+	[[ $(cmhaltnode -f -t 2>&1) != *'waiting up to'* ]]
+	packages '{name: "db", locked: true}'
+	cmhaltnode -f -t 2>said 3>&- &
+	eventually grep 'waiting up to' said
+	mv ready b.status
+	wait $!
+}
+
 @test "check and apply warn of each package whose disks are not guarded" {
 	sed -i 's/^QS_HOST.*/GUARDED_DISK db \/dev\/db/; /^HEARTBEAT_IP/a CLUSTER_LOCK_LUN /dev/lock' cluster.conf
 	jq -Rs '{text: .}' cluster.conf >a.public-config
