@@ -586,9 +586,7 @@ int files_apply(struct admin *admin)
 	size_t next = 0, told = 0;
 	int rc;
 
-	/* A preview has not guarded the disks that `package add --disk` names. */
-	if (!cm_given.is_preview)
-		files_advise(admin, NULL);
+	files_advise(admin, NULL);
 	do {
 		json_t *answer = NULL;
 

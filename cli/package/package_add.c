@@ -321,6 +321,8 @@ static int add(struct admin *admin)
 	const int is_line = !files.paths_count;
 
 	files.only_new = !replaces;
+	/* A preview does not guard the disks that are given. */
+	files.is_advised = cm_given.is_preview && disks.count;
 	change_given.lingers = 1;
 	if ((is_line ? line_read(admin) : files_read(admin)) || files_await_packaged(admin) ||
 	    (is_line && replaces && losses_refuse(admin, files.packages[0])) ||

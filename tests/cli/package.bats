@@ -347,6 +347,7 @@ packages() {
 		$command -P db -P lvm -P fs -P nfs -P mount -P share -P old -P one >said 2>&1
 		[ "$(grep -o 'only time proves.*GUARDED_DISK [a-z]*' said | awk '{print $NF}' | xargs)" = 'lvm fs mount old one' ]
 	done
+	[[ $(holdfast package add --preview fs 2>&1) == *'package fs gets no reservations'* ]]
 }
 
 @test "cmviewcl tells which copy is promoted" {
