@@ -215,6 +215,56 @@ teardown_file() { box_down; }
 	trace_is 'two,on,undone'
 }
 
+# The traces are those of ksh93.
+@test "S11: the words of ksh mean what they mean there" {
+	printf '%s\n' 'function list { set -A ALL "$@"; }' >"$T/library"
+	cat >"$T/control" <<-END
+		. $T/library
+		function await { false; integer i=\$?+8; print waits \$i; }
+		function customer_defined_halt_cmds
+		{
+		set -e
+		list one "t w o"
+		integer i=0
+		while ((i < \${#ALL[@]})); do print "\${ALL[i]}"; set +e; await; i=i+1; done
+		true || set -A ALL none
+		set -A ALL "\${ALL[0]}" \$(print once >&2)
+		test_return 52
+		cat <<<"set -A X \${#ALL[@]}"
+		print -n -- -; print -R -x; print -u 1 "--- x"; whence -p env
+		} >>$T/trace 2>&1
+	END
+	start "customer_script $T/control"
+	await 'running*'
+	halt
+	trace_is 'one,waits 9,t w o,waits 9,once,set -A X 1,--x,--- x,/usr/bin/env'
+}
+
+@test "S1: a word of ksh that bash lacks fails the call" {
+	for word in 'set +A X a' 'x=$(typeset -Z3 y=7)' 'print -p x' 'autoload f'; do
+		printf '%s\n' "function customer_defined_halt_cmds { $word; exit 0; }" >"$T/control"
+		start "customer_script $T/control"
+		await 'running*'
+		halt 'none halt'
+	done
+	logged 'only ksh knows "typeset -Z3 y"'
+	printf '%s\n' 'typeset -L2 x=abc' "function customer_defined_run_cmds { echo run >>$T/trace; }" >"$T/control"
+	start "customer_script $T/control"
+	await 'halted start here*'
+	[ ! -e "$T/trace" ]
+}
+
+@test "S11: a toolkit is run by the shell that it names" {
+	printf '%s\n' 'customer_defined_run_cmds() { :; }' >"$T/control"
+	for head in '#!/bin/dash' '#! /usr/bin/sh' '# none'; do
+		printf '%s\n' "$head" "echo \$1 \${BASH_VERSION:+by bash} >>$T/trace" | install /dev/stdin "$T/hanfs.sh"
+		start "customer_script $T/control"
+		await 'running*'
+		halt
+	done
+	trace_is 'start,stop,start by bash,stop by bash,start by bash,stop by bash'
+}
+
 @test "S11: a legacy start that cannot be undone is a failed halt" {
 	for undo in 'false; test_return 52' 'exit 2'; do
 		printf '%s\n' 'customer_defined_run_cmds() { false; test_return 51; }' \
