@@ -97,22 +97,27 @@ struct volume {
 /* Which volumes are meant. */
 struct choice {
 	const char *group, *volume; /* NULL: any volume */
-	/* Of the group, as LVM prints it; then its name does not count. "": not known. */
+	/* Of the group, as LVM prints it. It finds the group under any name. "": not known. */
 	char uuid[UUID_BYTES];
 	int has_snapshots; /* those that LVM deactivates with `volume` */
 	int is_strict; /* S1: a mapping that cannot be read is none of them. Otherwise it may be one. */
 };
 
-/* A mapping's UUID is "LVM-", and those of group and volume without hyphens. A multipath device may have a volume's name. */
-static int is_chosen(const struct choice *choice, const char *name, const char *uuid)
+static int has_uuid(const struct choice *choice, const char *uuid)
 {
-	if (strncmp(uuid, "LVM-", 4) != 0)
-		return 0;
-	uuid += 4;
 	for (const char *at = choice->uuid; *at; at++)
 		if (*at != '-' && *at != *uuid++)
 			return 0;
-	return choice->uuid[0] || is_volume_of(choice->group, choice->volume, "", name);
+	return choice->uuid[0] != '\0';
+}
+
+/* A mapping's UUID is "LVM-", and those of group and volume without hyphens. A multipath device may have a volume's name.
+ * S11: the admin may have made the group anew. The next node activates whichever has the name, so that one is meant too. */
+static int is_chosen(const struct choice *choice, const char *name, const char *uuid)
+{
+	return strncmp(uuid, "LVM-", 4) == 0 &&
+	       (has_uuid(choice, uuid + 4) ||
+		is_volume_of(choice->group, choice->volume, "", name));
 }
 
 static int is_its_snapshot(const struct choice *choice, const char *folder)
@@ -132,7 +137,7 @@ static int is_its_snapshot(const struct choice *choice, const char *folder)
 	return is_so;
 }
 
-/* S12: the mark has the UUID, for a group can be renamed, or get a namesake. Returns whether there is a mark. */
+/* S12: the mark has the UUID, for a group can be renamed. Returns whether there is a mark. */
 static int choice_read(const struct keeper *keeper, const struct resource *resource,
 		       struct choice *choice)
 {
@@ -448,7 +453,7 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 		return err->rc;
 	memcpy(choice.uuid, facts.uuid, sizeof choice.uuid);
 	/* Its tables and caches may be from before another node changed it. */
-	if (!is_marked && (is_active(&choice) || volumes_are_active(choice.group, NULL)))
+	if (!is_marked && is_active(&choice))
 		return err_set(err, RC_BUSY, "use vgchange -an, and vgchange --setautoactivation n",
 			       "volume group %s: is active outside its package", resource->name);
 	if (group_own(resource, &facts, err) || storage_mark(keeper, resource, choice.uuid, err))

@@ -34,11 +34,11 @@ static int changes;
 static int is_marked;
 /* The first of two mappings. They are active while they have a UUID, and a user keeps them so. */
 static char mapped_path[32] = "/guarded";
-static const char *mapped_uuid;
+static const char *mapped_uuid, *mapped_name = "holdfast--none-data";
 static int is_mounted, is_open, is_swap, lvm_status, is_locked, has_old_hints, is_nothing_guarded;
 static int scans;    /* commands that would read every disk */
 static int removals; /* without LVM */
-static int has_new_mark;
+static int has_new_mark, is_left_to_the_package;
 
 void storage_nodes_each(const struct keeper *, void (*found)(const char *node, void *context),
 			void *context)
@@ -80,8 +80,7 @@ ssize_t file_read(const char *path, char *text, size_t size)
 		return -EMFILE;
 	if (strstr(path, "/disk") || !mapped_uuid)
 		return 0;
-	return snprintf(text, size, "%s\n",
-			strstr(path, "uuid") ? mapped_uuid : "holdfast--none-data");
+	return snprintf(text, size, "%s\n", strstr(path, "uuid") ? mapped_uuid : mapped_name);
 }
 
 int device_is_below_another(const char *)
@@ -128,12 +127,15 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 	scans += last > 1 && strcmp(argv[last], "--devices=/guarded") != 0;
 	if (last > 1 && strcmp(argv[2], "-ay") == 0) {
 		assert_true(has_new_mark);
+		assert_string_equal(argv[3], "--activationmode=complete");
 		mapped_uuid = "LVM-u1";
 	}
 	err->rc = RC_STATE;
 	sleep(lvm_seconds);
 	if (out)
 		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
+	if (last > 2 && strcmp(argv[2], "--setautoactivation") == 0)
+		is_left_to_the_package = strcmp(argv[3], "n") == 0;
 	changes += strcmp(argv[1], "vgchange") == 0;
 	if (argv[2] && strcmp(argv[2], "-an") == 0 && !lvm_status && !is_locked && !is_mounted &&
 	    !is_open && !is_swap)
@@ -241,10 +243,23 @@ static void a_stop_ends_who_uses_a_volume(void **)
 	is_mounted = is_open = 1;
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
 	assert_null(mapped_uuid);
-	/* A namesake is left alone. */
+}
+
+static void a_stop_ends_a_group_with_a_new_name_or_a_new_uuid(void **)
+{
+	struct err err;
+
+	mapped_name = "other-data";
 	mapped_uuid = "LVM-u2";
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
 	assert_non_null(mapped_uuid);
+	mapped_uuid = "LVM-u1";
+	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
+	assert_null(mapped_uuid);
+	mapped_name = "holdfast--none-data";
+	mapped_uuid = "LVM-u2";
+	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
+	assert_null(mapped_uuid);
 }
 
 static void lvm_reads_no_other_disk_unless_the_group_lacks_one(void **)
@@ -255,6 +270,7 @@ static void lvm_reads_no_other_disk_unless_the_group_lacks_one(void **)
 	mapped_uuid = NULL;
 	scans = 0;
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), 0);
+	assert_true(is_left_to_the_package);
 	is_marked = is_locked = 1;
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
 	assert_int_equal(scans + removals, 0);
@@ -337,6 +353,7 @@ int main(void)
 		cmocka_unit_test(a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched),
 		cmocka_unit_test(a_group_that_is_active_outside_its_package_is_refused),
 		cmocka_unit_test(a_stop_ends_who_uses_a_volume),
+		cmocka_unit_test(a_stop_ends_a_group_with_a_new_name_or_a_new_uuid),
 		cmocka_unit_test(the_volumes_of_an_agent_are_freed_too),
 		cmocka_unit_test(lvm_reads_no_other_disk_unless_the_group_lacks_one),
 		cmocka_unit_test(only_an_idle_group_stops_without_lvm),

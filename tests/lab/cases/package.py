@@ -168,6 +168,16 @@ def upkeep(lab):
     lab.check(not any("is blocked" in line.text for line in a.marks), "a mounted snapshot does not block the stop of an agent")
 
 
+@case("S11: a group that the admin has made anew is stopped, and so is the old one", bound=1200, guests=2)
+def regroup(lab):
+    pair = Served(lab, 30, spare_disks=1)
+    b = pair.b
+    b.run("holdfast package maintain db && systemctl stop rows && umount /srv/db && lvm vgrename shared-data old && "
+          "lvm vgcreate shared-data /dev/vdc && lvm lvcreate -L 8M -n raw shared-data", within=PATIENCE)
+    b.start("exec sleep 1000 <>/dev/shared-data/raw", name="writer")
+    b.run("holdfast package stop db && ! ls /sys/block | grep dm-", within=PATIENCE)
+
+
 @case("S8: a group moves beside its clone, a disk that hangs, and broken settings of LVM", bound=1200, guests=2)
 def neighbours(lab):
     pair = Served(lab, 30, spare_luns=1, spare_disks=1)
