@@ -743,6 +743,7 @@ static int remains_force(const struct keeper *keeper, const struct resource *res
 
 const struct resource_driver agent_driver = {
 	.needs = program_needs,
+	.needs_now = file_system_needs_now,
 	.validate = agent_validate,
 	.start_begin = crash_record,
 	.start = agent_start,

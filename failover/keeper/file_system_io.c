@@ -266,6 +266,17 @@ static unsigned needs(const struct keeper *keeper, const struct resource *resour
 	return group ? volumes_driver.needs(keeper, group) : PROVEN_PROCESSES;
 }
 
+/* S5: the mark may have followed the admin to another device. One that is gone takes no writes. */
+unsigned file_system_needs_now(const struct keeper *keeper, const struct resource *resource)
+{
+	struct taken taken = { 0 };
+
+	if (!package_mount_point(resource) || !taken_read(keeper, resource, &taken) ||
+	    !taken.number[0] || device_is_gone(taken.number, taken.sequence))
+		return 0;
+	return storage_is_elsewhere(keeper, taken.number) ? PROVEN_PROCESSES : 0;
+}
+
 static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	char source[PATH_MAX];
@@ -526,6 +537,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 
 const struct resource_driver file_system_driver = {
 	.needs = needs,
+	.needs_now = file_system_needs_now,
 	.validate = validate,
 	.start = start,
 	.check = check,

@@ -36,6 +36,9 @@ int storage_refresh(const struct keeper *keeper, struct err *err);
 int storage_lies_on(const char *path, const char *const *paths, unsigned count);
 int storage_is_guarded(const struct keeper *keeper, const char *path);
 
+/* Does a part of the device of this number lie beside the guarded disks? 0 while one of those has no name, as after its loss. It never waits. */
+int storage_is_elsewhere(const struct keeper *keeper, const char *number);
+
 /* The answer of `is_guarded`, about what has that `name`. It may hang, and counts as 0 after 10 s (needs_io.c). */
 typedef int storage_question(const struct keeper *keeper, const struct resource *resource);
 int storage_is_guarded_in_time(const struct keeper *keeper, const struct resource *resource,
@@ -69,6 +72,9 @@ int file_system_is_exposed(const char *directory);
 /* source_name_check() and source_end_check(), for a name that need not exist yet. */
 int file_system_source_check(const struct keeper *keeper, const char *name, const char *options,
 			     struct err *err);
+
+/* The `needs_now` of a resource that may have mounted a device. */
+unsigned file_system_needs_now(const struct keeper *keeper, const struct resource *resource);
 
 /* RC_CONFIG: the agent Filesystem mounts by a path that another user could lead to /etc. */
 int file_system_agent_validate(const struct resource *resource, struct err *err);

@@ -139,6 +139,19 @@ int storage_is_guarded(const struct keeper *keeper, const char *path)
 	return storage_lies_on(path, paths, storage_devices(keeper, paths));
 }
 
+int storage_is_elsewhere(const struct keeper *keeper, const char *number)
+{
+	char disks[CLUSTER_GUARDS_MAX][DEVICE_NUMBER_BYTES];
+	const char *paths[CLUSTER_GUARDS_MAX];
+	const unsigned count = storage_devices(keeper, paths);
+	struct err ignored;
+
+	for (unsigned i = 0; i < count; i++)
+		if (device_number(paths[i], disks[i], &ignored))
+			return 0;
+	return !device_lies_on(number, disks, count);
+}
+
 static const char *mark_path(const struct keeper *keeper, const struct resource *resource,
 			     const char *kind, char path[PATH_MAX])
 {

@@ -1022,9 +1022,47 @@ mount_pin() {
 	[[ $output == *'p.sock: No space left'* ]]
 }
 
+# The command waits until the daemons have restarted.
+only_db_is_guarded() {
+	cluster 2 --packages --shared db --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	sed '/GUARDED_DISK other/d' "$NODES/cluster.conf" | install -m 600 /dev/stdin new.conf
+	on a cmapplyconf -f -C "$PWD/new.conf"
+}
+
+# A real machine has one for each disk.
+device_node_make() { on "$1" sh -c 'at=/dev/loop$(stat -Lc %Lr /dev/shared/db); touch $at; mount --bind /dev/shared/db $at'; }
+
+mark_has_followed() { on a readlink /run/holdfast/packages/db/taken.0 | grep -q "^$(on a stat -Lc %Hr:%Lr /dev/shared/other) "; }
+
+# mount_follows OPTION...: the admin mounts another disk under the package's name, and then the stop fails
+mount_follows() {
+	local held
+	only_db_is_guarded
+	device_node_make a
+	on a ln -s /dev/shared/db /dev/shared/name
+	on a holdfast package add db --node a "$@" --set halt_failure_policy=block --set fs_umount_retry_count=0 \
+		--set "script_log_file=$PWD/db.log" -- tail -f "$PWD/story"
+	on a holdfast package maintain db
+	on a sh -ec 'umount /run/db; ln -sfn other /dev/shared/name; mount /dev/shared/name /run/db; truncate -s 1M /run/db/image'
+	on a holdfast package maintain --off db
+	eventually mark_has_followed
+	# No node sees this user.
+	exec {held}<"/proc/$(pgrep -nf "tail -f $PWD/story")/root/run/db/image"
+	must a package-stop '"name":"db"'
+	eventually db_says a '.nodes[0].state == "blocked" or .nodes[0].revoked'
+	exec {held}<&-
+	run ! grep 'takes the disks away' db.log
+}
+
+@test "S5: no guarded disk is taken away in place of the one that is mounted" { mount_follows --fs /dev/shared/name:/run/db; }
+
+@test "S5: nor for the agent Filesystem" {
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	mount_follows --agent ocf:heartbeat:Filesystem,device=/dev/shared/name,directory=/run/db,fstype=ext4 --set agent_halt_timeout=2 --set agent_monitor_interval=0.2
+}
+
 @test "S12: a dependant does not start on a copy of the disk that its base guards" {
-	cluster 2 --packages --shared db --shared other --watchdog 60
-	must a apply "\"text\":$(sed '/GUARDED_DISK other/d' "$NODES/cluster.conf" | jq -Rs .)"
+	only_db_is_guarded
 	dd if="$NODES/db.shared" of="$NODES/other.shared" bs=1M conv=notrunc,sparse
 	on a holdfast package add db --node a -- sleep 900
 	run ! on a holdfast package add web --node a --set dependency_name=d --set 'dependency_condition=db = up' --fs /dev/shared/other:/run/db
@@ -1181,10 +1219,8 @@ guest_add() {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
 	local uuid node
 	uuid=$(on a blkid -c /dev/null -o value -s UUID /dev/shared/db)
-	# A real machine has a node for each disk.
-	for node in a b; do
-		on $node sh -c 'at=/dev/loop$(stat -Lc %Lr /dev/shared/db); touch $at; mount --bind /dev/shared/db $at'
-	done
+	device_node_make a
+	device_node_make b
 	on a holdfast package add db --node a --node b --fs "UUID=$uuid:/run/db" -- sleep 900
 	nodes away data b
 	on a holdfast package move -t 1 db b || true
