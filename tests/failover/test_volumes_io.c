@@ -249,6 +249,8 @@ static void a_stop_ends_a_group_with_a_new_name_or_a_new_uuid(void **)
 {
 	struct err err;
 
+	report = "";
+	is_marked = 1;
 	mapped_name = "other-data";
 	mapped_uuid = "LVM-u2";
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
