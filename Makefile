@@ -183,7 +183,7 @@ $(eval $(call program,packaged,failover/daemon,keeperclient failover clusterclie
 
 # What scripts for Serviceguard and agents for Pacemaker look for. The keeper puts it on their PATH.
 COMPAT := $(B)/libexec/holdfast/compat
-COMPAT_FILES := $(patsubst %,$(COMPAT)/%,cmcluster.conf customer-script sm-notify scripts/mscripts/utils.sh)
+COMPAT_FILES := $(patsubst %,$(COMPAT)/%,cmcluster.conf customer-call.sh customer-script sm-notify scripts/mscripts/utils.sh)
 CRM_LINKS := $(patsubst %,$(COMPAT)/%,crm_attribute crm_master crm_node attrd_updater)
 $(eval $(call program,holdfast-crm,failover/crm,clusterclient host base,jansson))
 $(B)/bin/holdfast-keeper: | $(COMPAT_FILES) $(CRM_LINKS)

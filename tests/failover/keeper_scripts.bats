@@ -147,7 +147,7 @@ teardown_file() { box_down; }
 		{
 		false
 		test_return 52
-		print halt \${0##*/} >>$T/trace
+		echo halt \${0##*/} >>$T/trace
 		}
 		echo vendor >>$T/trace
 	END
@@ -176,7 +176,7 @@ teardown_file() { box_down; }
 
 @test "a legacy control script does not start without the disks that its arrays name, but without the rest" {
 	printf '%s\n' ". $T/more" "customer_defined_run_cmds() { echo run >>$T/trace; }" >"$T/control"
-	for line in 'FS[3]=/run/lost' 'set -A VG lost' 'IP=192.0.2.9; MD[0]=/dev/md0'; do
+	for line in 'FS[3]=/run/lost' 'VG=(lost)' 'IP=192.0.2.9; MD[0]=/dev/md0'; do
 		echo "$line" >"$T/more"
 		start "customer_script $T/control" "${SLEEPER[@]}"
 		await '@(running|halted*ended)*'
@@ -195,9 +195,9 @@ teardown_file() { box_down; }
 	cat >"$T/control" <<-END
 		function customer_defined_run_cmds
 		{
-		set -A STEPS one two
+		STEPS=(one two)
 		echo \${STEPS[1]} | read step
-		print -r -- \$step >>$T/trace
+		echo \$step >>$T/trace
 		false; test_return 60
 		echo on >>$T/trace
 		false; test_return 61
@@ -215,43 +215,60 @@ teardown_file() { box_down; }
 	trace_is 'two,on,undone'
 }
 
-# The traces are those of ksh93.
-@test "S11: the words of ksh mean what they mean there" {
-	printf '%s\n' 'function list { set -A ALL "$@"; }' >"$T/library"
+@test "S11: a control script for ksh is run by ksh" {
+	script hanfs.sh
 	cat >"$T/control" <<-END
-		. $T/library
-		function await { false; integer i=\$?+8; print waits \$i; }
+		#!/usr/bin/ksh
+		. /etc/cmcluster.conf
+		SERVICE_NAME[2]=" lost "
+		function await { integer i=1.5; }
+		function customer_defined_run_cmds { print run \$1 >>$T/trace; false; test_return 60; }
 		function customer_defined_halt_cmds
 		{
-		set -e
-		list one "t w o"
+		set -A ALL one "t w o"
 		integer i=0
-		while ((i < \${#ALL[@]})); do print "\${ALL[i]}"; set +e; await; i=i+1; done
-		true || set -A ALL none
-		set -A ALL "\${ALL[0]}" \$(print once >&2)
+		while ((i < \${#ALL[@]})); do print "\${ALL[i]}"; await; i=i+1; done >>$T/trace
 		test_return 52
-		cat <<<"set -A X \${#ALL[@]}"
-		print -n -- -; print -R -x; print -u 1 "--- x"; whence -p env
-		} >>$T/trace 2>&1
+		}
+		# END OF CUSTOMER DEFINED FUNCTIONS
 	END
+	validate "customer_script $T/control"
 	start "customer_script $T/control"
 	await 'running*'
 	halt
-	trace_is 'one,waits 9,t w o,waits 9,once,set -A X 1,--x,--- x,/usr/bin/env'
+	trace_is 'hanfs.sh start,run,one,t w o,hanfs.sh stop'
+	logged 'SERVICE_NAME.2.=lost is no resource'
 }
 
-@test "S1: a word of ksh that bash lacks fails the call" {
-	for word in 'set +A X a' 'x=$(typeset -Z3 y=7)' 'print -p x' 'autoload f'; do
-		printf '%s\n' "function customer_defined_halt_cmds { $word; exit 0; }" >"$T/control"
-		start "customer_script $T/control"
-		await 'running*'
-		halt 'none halt'
-	done
-	logged 'only ksh knows "typeset -Z3 y"'
-	printf '%s\n' 'typeset -L2 x=abc' "function customer_defined_run_cmds { echo run >>$T/trace; }" >"$T/control"
+# start_ends OUTCOME LINE...: of a control script with these lines
+start_ends() {
+	printf '%s\n' "${@:2}" "function customer_defined_halt_cmds { echo undone >>$T/trace; }" >"$T/control"
 	start "customer_script $T/control"
-	await 'halted start here*'
+	await 'halted*ended*'
+	[[ $(ask read) == "halted $1 ended"* ]]
+}
+
+@test "S1: its failures count as under bash" {
+	start_ends 'start here none' '#!/bin/ksh' 'VG[0]=lost'
+	start_ends 'start here none' '#!/bin/ksh' ". $T/missing"
+	start_ends 'start halt' '#!/bin/ksh' 'function customer_defined_run_cmds { echo $((1 / 0)); test_return 51; }'
 	[ ! -e "$T/trace" ]
+	start_ends 'start none' '#!/bin/ksh' 'function customer_defined_run_cmds { false; test_return 51; }'
+	trace_is undone
+}
+
+@test "S1: under bash a word of ksh is refused by the check, or else fails the call" {
+	for word in 'set -A X a' 'integer i=0' print 'x=$(print -n "a")' 'true && typeset -Z3 y=7'; do
+		printf '%s\n' '#!/bin/sh' "function customer_defined_halt_cmds { $word; }" >"$T/control"
+		run -1 validate "customer_script $T/control"
+		[[ $output == *'control:2: only ksh knows'*'#!/bin/ksh' ]]
+		echo "function word { $word; }" >"$T/library"
+		start_ends 'start halt' ". $T/library" 'function customer_defined_run_cmds { word; exit 0; }'
+	done
+	start_ends 'start here none' ". $T/library" word
+	printf '%s\n' 'print() { :; }' 'function customer_defined_halt_cmds {' 'print x; integer=1; [[ $1 = whence ]]; echo integer x # set -A X a' \
+		'ksh <<END' 'set -A X a' 'END' '}' >"$T/control"
+	validate "customer_script $T/control"
 }
 
 @test "S11: a toolkit is run by the shell that it names" {
@@ -263,6 +280,9 @@ teardown_file() { box_down; }
 		halt
 	done
 	trace_is 'start,stop,start by bash,stop by bash,start by bash,stop by bash'
+	echo '#! /no/ksh -p' >"$T/hanfs.sh"
+	run -1 validate "customer_script $T/control"
+	[[ $output == *'install /no/ksh on each node'* ]]
 }
 
 @test "S11: a legacy start that cannot be undone is a failed halt" {

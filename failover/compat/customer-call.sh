@@ -1,0 +1,215 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# customer-call.sh - what the vendor's code does around the customer's functions. Both bash and ksh93 read it.
+#
+# Caller: customer-script, which has the exit statuses. $0 is the control script, and $1 start, stop or validate.
+# The customer's part is the first $holdfast_lines lines. It shares this shell, so our names begin with holdfast_.
+# shellcheck disable=SC2154,SC2317 # the caller sets variables; traps and the customer call functions
+
+typeset +x holdfast_lines holdfast_folder
+# In a function of ksh, $0 is its name.
+holdfast_file=$0
+holdfast_part=$(head -n "$holdfast_lines" "$0")
+# S1: an empty text would succeed in everything.
+[ -n "$holdfast_part" ] || exit 1
+# Where it is installed, or else where it is built.
+holdfast_keeper=$holdfast_folder/../holdfast-keeper
+[ -e "$holdfast_keeper" ] || holdfast_keeper=$holdfast_folder/../../../bin/holdfast-keeper
+
+# S1: where ksh gives up a function midway, that returns with an error. One that ends with test_return never does otherwise.
+function holdfast_end_check {
+	(($? == 0)) || [ -n "${BASH_VERSION-}" ] || {
+		echo "$holdfast_file: its $holdfast_stage function has ended with an error, and not with test_return"
+		exit 125
+	}
+}
+
+# All that a stop does.
+function holdfast_halt {
+	holdfast_stage=halt
+	! typeset -f customer_defined_halt_cmds >/dev/null || customer_defined_halt_cmds
+	holdfast_end_check
+	holdfast_toolkit stop
+}
+
+# test_return NUMBER: judge the command before it. A start that fails is undone, and ends; a halt goes on.
+# The vendor's numbers end at 53. A later one counts only if the admin has given it a case in the vendor's function.
+function test_return {
+	typeset status=$?
+	[ "$status" -ne 0 ] || return 0
+	echo "${FUNCNAME[1]-$holdfast_stage}: exit status $status before test_return ${1-}"
+	if [[ ${1-} == +([0-9]) ]] && [ "$1" -gt 53 ] && ! command -p grep -aqE "^[[:space:]]*$1[[:space:]]*\)" "$holdfast_file"; then
+		return 0
+	fi
+	exit_value=1
+	[ "$holdfast_stage" != halt ] || return 0
+	# In a shell of its own, for the customer's function may exit.
+	(
+		exit_value=0
+		if [ "$holdfast_stage" = toolkit ]; then
+			holdfast_stage=halt
+			holdfast_toolkit stop
+		else
+			holdfast_halt
+		fi
+		exit "$exit_value"
+	) || exit 125
+	exit 1
+}
+
+# ---- toolkits ----
+
+# The vendor's code would run the script of a toolkit, which lies beside the file. Print its path.
+function holdfast_toolkit_path {
+	typeset nfs=${holdfast_file%/*}/hanfs.${HA_NFS_SCRIPT_EXTENSION:-sh}
+	case ${HA_APP_SERVER-} in
+	'' | [Nn][Oo]) [ -x "$nfs" ] && echo "$nfs" ;;
+	*) echo "${holdfast_file%/*}/toolkit.sh" ;;
+	esac
+}
+
+# holdfast_is_for_sh FILE: as the keeper judges a script
+function holdfast_is_for_sh {
+	typeset head
+	head=$(command -p head -c 64 "$1" | command -p tr -d '\0' | command -p head -n 1)
+	[[ $head != @('#!'|$'\177')* || $head == '#!'*( )?(/usr)/?(s)bin/sh*( ) ]]
+}
+
+function holdfast_plain_value {
+	printf '%s\n' "$holdfast_part" | sed -nE "s/^\s*(export\s+)?$1=[\"']?([[:alnum:]._-]*).*/\2/p" | tail -n 1
+}
+
+# A validation runs nothing of the file, so only plain values choose the toolkit. One that is missing may lie on a file
+# system of the package.
+function holdfast_toolkit_validate {
+	typeset script shell
+	HA_APP_SERVER=$(holdfast_plain_value HA_APP_SERVER)
+	HA_NFS_SCRIPT_EXTENSION=$(holdfast_plain_value HA_NFS_SCRIPT_EXTENSION)
+	script=$(holdfast_toolkit_path)
+	[ -e "$script" ] || return 0
+	"$holdfast_keeper" --trust "$script" || return
+	holdfast_is_for_sh "$script" && return
+	shell=$(sed -nE '1s/^#! *([^ ]*).*/\1/p' "$script")
+	[[ -x $script && -x ${shell:-$script} ]] && return
+	echo "$script: cannot be run; make it executable, and install ${shell:-it} on each node"
+	return 1
+}
+
+# holdfast_toolkit start|stop
+function holdfast_toolkit {
+	typeset script
+	script=$(holdfast_toolkit_path) || return 0
+	if "$holdfast_keeper" --trust "$script"; then
+		if holdfast_is_for_sh "$script"; then /bin/bash "$script" "$1"; else "$script" "$1"; fi
+	else
+		[ "$1" = stop ] || exit 1
+		false
+	fi
+	test_return 50
+}
+
+# ---- arrays ----
+
+# holdfast_array_check ARRAY RESOURCES: tell what the first names that is no resource of the package.
+# An address or a service is only missed. Without its storage a package would write into a bare mount point, so that fails.
+function holdfast_array_check {
+	typeset -n holdfast_items=$1 holdfast_resources=$2
+	typeset index item resource name
+	typeset cure="write it out in this file, then: cmapplyconf -P with the package's original file"
+	for index in "${!holdfast_items[@]}"; do
+		item=${holdfast_items[$index]##+([[:space:]])}
+		item=${item%%+([[:space:]])}
+		# An LV without FS is used raw.
+		[[ -n $item && ($1 != LV || -n ${FS[$index]}) ]] || continue
+		for resource in "${holdfast_resources[@]}"; do
+			resource=${resource%%+(/)} name=${item%%+(/)}
+			[ "${resource#/dev/}" != "${name#/dev/}" ] || continue 2
+		done
+		name="$holdfast_file: ${1}[$index]=$item is no resource of the package"
+		if [[ $1 != @(IP|SERVICE_NAME) ]]; then
+			echo "$name; $cure"
+			return 1
+		fi
+		echo "$name, which starts without it; $cure"
+	done
+}
+
+# The file may have changed since the apply, or source another. control_script_compare() foretells this.
+function holdfast_arrays_check {
+	set +efu
+	eval "$SG_PACKAGE_VARIABLES"
+	for holdfast_pair in VG:SG_VG LV:SG_FS_NAME FS:SG_FS_DIRECTORY IP:SG_IP_ADDRESS SERVICE_NAME:SG_SERVICE_NAME \
+		{MD,CVM_DG,VXVM_DG,DEFERRED_RESOURCE_NAME,DTC_NAME,XFS}:holdfast_none; do
+		holdfast_array_check "${holdfast_pair%:*}" "${holdfast_pair#*:}" || return
+	done
+}
+
+# ---- where bash would go on after a fault (S1) ----
+
+# holdfast_source_check FILE [ARGUMENT...]: the variables of a file that cannot be sourced would be missed.
+function holdfast_source_check {
+	"$BASH" -O extglob -n -- "${1-}" || holdfast_lacks_source=1
+}
+
+# A subshell must end the script too, unless that has ended already.
+function holdfast_word_refuse {
+	typeset own=$BASHPID
+	echo "$holdfast_file: only ksh knows \"$1\"; begin the file with #!/bin/ksh" >&2
+	! command -p cmp -s /proc/$$/cmdline "/proc/$own/cmdline" || kill -SIGRTMAX $$
+	exit 125
+}
+
+# holdfast_options_check COMMAND
+function holdfast_options_check {
+	[[ $1 != typeset*(' '[-+]+([[:alnum:]]))' '-*([[:lower:]])[EHLRZ]* &&
+		$1 != *([[:upper:]_])?(=*([! ])' ')set*(' '[-+]+([[:lower:]]))' '[-+]*([[:lower:]])[As]* ]] ||
+		holdfast_word_refuse "${1:0:40}"
+}
+
+# shellcheck disable=SC2016 # the texts run later
+function holdfast_bash_guard {
+	typeset word
+	for word in print integer whence autoload; do
+		eval "function $word { holdfast_word_refuse $word; }"
+	done
+	shopt -s lastpipe
+	trap '[ -z "$holdfast_part" ] || exit 2; exit 125' SIGRTMAX
+	set -T
+	trap 'case ${holdfast_part:+head}:$BASH_COMMAND in
+	head:". "* | head:"source "*) eval "holdfast_source_check ${BASH_COMMAND#* }" ;;
+	*"set "[-+]*) holdfast_options_check "$BASH_COMMAND" ;;
+	esac' DEBUG
+}
+
+# ---- the call ----
+
+case $1 in
+start) holdfast_stage=run ;;
+stop) holdfast_stage=halt ;;
+*)
+	holdfast_toolkit_validate
+	exit
+	;;
+esac
+exit_value=0 holdfast_lacks_source=0
+[ -e /etc/cmcluster.conf ] || holdfast_part=${holdfast_part//\/etc\/cmcluster.conf/$SGCONFFILE}
+[ -z "${BASH_VERSION-}" ] || holdfast_bash_guard
+# After "command", a fault does not end ksh.
+command eval "$holdfast_part"$'\nholdfast_part='
+[ -z "$holdfast_part" ] || exit 2
+PATH=$PATH:$SGSBIN
+# S1: after an error in an expansion, bash gives up the whole command. Then the caller exits with 125.
+if [ "$holdfast_stage" = run ]; then
+	[ "$holdfast_lacks_source" = 0 ] || exit 2
+	(holdfast_arrays_check) || exit 2
+	holdfast_stage=toolkit
+	holdfast_toolkit start
+	holdfast_stage=run
+	! typeset -f customer_defined_run_cmds >/dev/null || customer_defined_run_cmds
+	holdfast_end_check
+	exit "$exit_value"
+else
+	holdfast_halt
+	exit $((exit_value ? exit_value : holdfast_lacks_source))
+fi
