@@ -274,7 +274,7 @@ unsigned file_system_needs_now(const struct keeper *keeper, const struct resourc
 	if (!package_mount_point(resource) || !taken_read(keeper, resource, &taken) ||
 	    !taken.number[0] || device_is_gone(taken.number, taken.sequence))
 		return 0;
-	return storage_is_elsewhere(keeper, taken.number) ? PROVEN_PROCESSES : 0;
+	return storage_number_is_guarded(keeper, taken.number) ? 0 : PROVEN_PROCESSES;
 }
 
 static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)

@@ -597,6 +597,9 @@ static int memory_begin(struct err *err)
 	if (is_known) {
 		keeper_say("a new keeper takes up what is here");
 		callers_find();
+		/* S5: what is stuck gets no further call before its disks are taken. */
+		for (unsigned i = 1; i <= core->count && core->run.phase == COPY_HALTING; i++)
+			needs_update(i);
 	} else if (group_name_new(memory.group, err)) {
 		return err->rc;
 	} else if (memory_save(&memory)) {

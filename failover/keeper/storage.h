@@ -36,8 +36,8 @@ int storage_refresh(const struct keeper *keeper, struct err *err);
 int storage_lies_on(const char *path, const char *const *paths, unsigned count);
 int storage_is_guarded(const struct keeper *keeper, const char *path);
 
-/* Does a part of the device of this number lie beside the guarded disks? 0 while one of those has no name, as after its loss. It never waits. */
-int storage_is_elsewhere(const struct keeper *keeper, const char *number);
+/* The latter by a device's number. S1: a guarded disk that has lost its name does not count. It never waits. */
+int storage_number_is_guarded(const struct keeper *keeper, const char *number);
 
 /* The answer of `is_guarded`, about what has that `name`. It may hang, and counts as 0 after 10 s (needs_io.c). */
 typedef int storage_question(const struct keeper *keeper, const struct resource *resource);

@@ -122,14 +122,22 @@ int storage_owner_check(const struct keeper *keeper, const char *path, struct er
 	return rc;
 }
 
-int storage_lies_on(const char *path, const char *const *paths, unsigned count)
+static int number_lies_on(const char *number, const char *const *paths, unsigned count)
 {
-	char number[DEVICE_NUMBER_BYTES], disks[CLUSTER_GUARDS_MAX][DEVICE_NUMBER_BYTES] = { "" };
+	char disks[CLUSTER_GUARDS_MAX][DEVICE_NUMBER_BYTES] = { "" };
 	struct err ignored;
 
 	for (unsigned i = 0; i < count; i++)
 		device_number(paths[i], disks[i], &ignored);
-	return device_number(path, number, &ignored) == 0 && device_lies_on(number, disks, count);
+	return device_lies_on(number, disks, count);
+}
+
+int storage_lies_on(const char *path, const char *const *paths, unsigned count)
+{
+	char number[DEVICE_NUMBER_BYTES];
+	struct err ignored;
+
+	return device_number(path, number, &ignored) == 0 && number_lies_on(number, paths, count);
 }
 
 int storage_is_guarded(const struct keeper *keeper, const char *path)
@@ -139,17 +147,11 @@ int storage_is_guarded(const struct keeper *keeper, const char *path)
 	return storage_lies_on(path, paths, storage_devices(keeper, paths));
 }
 
-int storage_is_elsewhere(const struct keeper *keeper, const char *number)
+int storage_number_is_guarded(const struct keeper *keeper, const char *number)
 {
-	char disks[CLUSTER_GUARDS_MAX][DEVICE_NUMBER_BYTES];
 	const char *paths[CLUSTER_GUARDS_MAX];
-	const unsigned count = storage_devices(keeper, paths);
-	struct err ignored;
 
-	for (unsigned i = 0; i < count; i++)
-		if (device_number(paths[i], disks[i], &ignored))
-			return 0;
-	return !device_lies_on(number, disks, count);
+	return number_lies_on(number, paths, storage_devices(keeper, paths));
 }
 
 static const char *mark_path(const struct keeper *keeper, const struct resource *resource,

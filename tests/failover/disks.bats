@@ -1022,21 +1022,21 @@ mount_pin() {
 	[[ $output == *'p.sock: No space left'* ]]
 }
 
-# The command waits until the daemons have restarted.
+# The guard has a name of its own. The command waits until the daemons have restarted.
 only_db_is_guarded() {
 	cluster 2 --packages --shared db --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	sed '/GUARDED_DISK other/d' "$NODES/cluster.conf" | install -m 600 /dev/stdin new.conf
+	for node in a b; do on "$node" ln -s db /dev/shared/guard; done
+	sed '/GUARDED_DISK other/d; s|/dev/shared/db|/dev/shared/guard|' "$NODES/cluster.conf" | install -m 600 /dev/stdin new.conf
 	on a cmapplyconf -f -C "$PWD/new.conf"
 }
 
 # A real machine has one for each disk.
 device_node_make() { on "$1" sh -c 'at=/dev/loop$(stat -Lc %Lr /dev/shared/db); touch $at; mount --bind /dev/shared/db $at'; }
 
-mark_has_followed() { on a readlink /run/holdfast/packages/db/taken.0 | grep -q "^$(on a stat -Lc %Hr:%Lr /dev/shared/other) "; }
+mark_has_followed() { on a sh -c 'readlink /run/holdfast/packages/db/taken.[01]' | grep -q "^$(on a stat -Lc %Hr:%Lr /dev/shared/other) "; }
 
-# mount_follows OPTION...: the admin mounts another disk under the package's name, and then the stop fails
+# mount_follows OPTION...: the admin mounts another disk under the package's name. It gets a user that no node sees.
 mount_follows() {
-	local held
 	only_db_is_guarded
 	device_node_make a
 	on a ln -s /dev/shared/db /dev/shared/name
@@ -1046,19 +1046,46 @@ mount_follows() {
 	on a sh -ec 'umount /run/db; ln -sfn other /dev/shared/name; mount /dev/shared/name /run/db; truncate -s 1M /run/db/image'
 	on a holdfast package maintain --off db
 	eventually mark_has_followed
-	# No node sees this user.
-	exec {held}<"/proc/$(pgrep -nf "tail -f $PWD/story")/root/run/db/image"
-	must a package-stop '"name":"db"'
-	eventually db_says a '.nodes[0].state == "blocked" or .nodes[0].revoked'
-	exec {held}<&-
-	run ! grep 'takes the disks away' db.log
+	exec {user}<"/proc/$(pgrep -nf "tail -f $PWD/story")/root/run/db/image"
 }
 
-@test "S5: no guarded disk is taken away in place of the one that is mounted" { mount_follows --fs /dev/shared/name:/run/db; }
+is_blocked_with_its_disks() {
+	eventually db_says a '.nodes[0].state == "blocked" or .nodes[0].revoked'
+	[ -z "${user-}" ] || exec {user}<&-
+	! grep 'takes the disks away' db.log
+}
+
+@test "S5: no guarded disk is taken away in place of the one that is mounted, also if it has lost its name" {
+	mount_follows --fs /dev/shared/name:/run/db
+	on a rm /dev/shared/guard
+	must a package-stop '"name":"db"'
+	is_blocked_with_its_disks
+}
 
 @test "S5: nor for the agent Filesystem" {
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
 	mount_follows --agent ocf:heartbeat:Filesystem,device=/dev/shared/name,directory=/run/db,fstype=ext4 --set agent_halt_timeout=2 --set agent_monitor_interval=0.2
+	must a package-stop '"name":"db"'
+	is_blocked_with_its_disks
+}
+
+@test "S5: nor by a keeper that takes up such a stop" {
+	mount_follows --fs scratch:/run/scratch:tmpfs --fs /dev/shared/name:/run/db
+	on a setsid -f sh -c 'cd /run/scratch; trap "" TERM; exec sleep 900' &>/dev/null 3>&- {user}<&-
+	on a ln -sfn db /dev/shared/name
+	must a package-stop '"name":"db"'
+	noted 'scratch: stop'
+	on a sh -c 'kill -KILL $(pgrep -oxf "holdfast-keeper db")'
+	is_blocked_with_its_disks
+}
+
+@test "S5: nor from an agent that may act beyond them" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/on ;; stop) [ ! -e /run/on ] ;; monitor) [ -e /run/on ] || exit 7 ;; esac' >vm
+	chmod 755 vm
+	on a holdfast package add db --node a --set halt_failure_policy=block --set "script_log_file=$PWD/db.log" --agent "ocf:$PWD/vm"
+	must a package-stop '"name":"db"'
+	is_blocked_with_its_disks
 }
 
 @test "S12: a dependant does not start on a copy of the disk that its base guards" {
