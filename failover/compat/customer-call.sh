@@ -4,13 +4,13 @@
 # customer-call.sh - what the vendor's code does around the customer's functions. Both bash and ksh93 read it.
 #
 # Caller: customer-script, which has the exit statuses. $0 is the control script, and $1 start, stop or validate.
-# The customer's part is the first $holdfast_lines lines. It shares this shell, so our names begin with holdfast_.
+# $holdfast_ranges has the lines of the customer's part, as in "1,40 41,52". It shares this shell, so our names begin with holdfast_.
 # shellcheck disable=SC2154,SC2317 # the caller sets variables; traps and the customer call functions
 
-typeset +x holdfast_lines holdfast_folder
+typeset +x holdfast_ranges holdfast_folder
 # In a function of ksh, $0 is its name.
 holdfast_file=$0
-holdfast_part=$(head -n "$holdfast_lines" "$0")
+holdfast_part=$(head -n "${holdfast_ranges##*,}" "$0")
 # S1: an empty text would succeed in everything.
 [ -n "$holdfast_part" ] || exit 1
 # Where it is installed, or else where it is built.
@@ -36,9 +36,9 @@ function holdfast_halt {
 # test_return NUMBER: judge the command before it. A start that fails is undone, and ends; a halt goes on.
 # The vendor's numbers end at 53. A later one counts only if the admin has given it a case in the vendor's function.
 function test_return {
-	typeset status=$?
-	[ "$status" -ne 0 ] || return 0
-	echo "${FUNCNAME[1]-$holdfast_stage}: exit status $status before test_return ${1-}"
+	typeset holdfast_status=$?
+	[ "$holdfast_status" -ne 0 ] || return 0
+	echo "${FUNCNAME[1]-$holdfast_stage}: exit status $holdfast_status before test_return ${1-}"
 	if [[ ${1-} == +([0-9]) ]] && [ "$1" -gt 53 ] && ! command -p grep -aqE "^[[:space:]]*$1[[:space:]]*\)" "$holdfast_file"; then
 		return 0
 	fi
@@ -62,18 +62,18 @@ function test_return {
 
 # The vendor's code would run the script of a toolkit, which lies beside the file. Print its path.
 function holdfast_toolkit_path {
-	typeset nfs=${holdfast_file%/*}/hanfs.${HA_NFS_SCRIPT_EXTENSION:-sh}
+	typeset holdfast_nfs=${holdfast_file%/*}/hanfs.${HA_NFS_SCRIPT_EXTENSION:-sh}
 	case ${HA_APP_SERVER-} in
-	'' | [Nn][Oo]) [ -x "$nfs" ] && echo "$nfs" ;;
+	'' | [Nn][Oo]) [ -x "$holdfast_nfs" ] && echo "$holdfast_nfs" ;;
 	*) echo "${holdfast_file%/*}/toolkit.sh" ;;
 	esac
 }
 
 # holdfast_is_for_sh FILE: as the keeper judges a script
 function holdfast_is_for_sh {
-	typeset head
-	head=$(command -p head -c 64 "$1" | command -p tr -d '\0' | command -p head -n 1)
-	[[ $head != @('#!'|$'\177')* || $head == '#!'*( )?(/usr)/?(s)bin/sh*( ) ]]
+	typeset holdfast_head
+	holdfast_head=$(command -p head -c 64 "$1" | command -p tr -d '\0' | command -p head -n 1)
+	[[ $holdfast_head != @('#!'|$'\177')* || $holdfast_head == '#!'*( )?(/usr)/?(s)bin/sh*( ) ]]
 }
 
 function holdfast_plain_value {
@@ -98,10 +98,10 @@ function holdfast_toolkit_validate {
 
 # holdfast_toolkit start|stop
 function holdfast_toolkit {
-	typeset script
-	script=$(holdfast_toolkit_path) || return 0
-	if "$holdfast_keeper" --trust "$script"; then
-		if holdfast_is_for_sh "$script"; then /bin/bash "$script" "$1"; else "$script" "$1"; fi
+	typeset holdfast_script
+	holdfast_script=$(holdfast_toolkit_path) || return 0
+	if "$holdfast_keeper" --trust "$holdfast_script"; then
+		if holdfast_is_for_sh "$holdfast_script"; then /bin/bash "$holdfast_script" "$1"; else "$holdfast_script" "$1"; fi
 	else
 		[ "$1" = stop ] || exit 1
 		false
@@ -115,23 +115,23 @@ function holdfast_toolkit {
 # An address or a service is only missed. Without its storage a package would write into a bare mount point, so that fails.
 function holdfast_array_check {
 	typeset -n holdfast_items=$1 holdfast_resources=$2
-	typeset index item resource name
-	typeset cure="write it out in this file, then: cmapplyconf -P with the package's original file"
-	for index in "${!holdfast_items[@]}"; do
-		item=${holdfast_items[$index]##+([[:space:]])}
-		item=${item%%+([[:space:]])}
+	typeset holdfast_index holdfast_item holdfast_resource holdfast_name
+	typeset holdfast_cure="write it out in this file, then: cmapplyconf -P with the package's original file"
+	for holdfast_index in "${!holdfast_items[@]}"; do
+		holdfast_item=${holdfast_items[$holdfast_index]##+([[:space:]])}
+		holdfast_item=${holdfast_item%%+([[:space:]])}
 		# An LV without FS is used raw.
-		[[ -n $item && ($1 != LV || -n ${FS[$index]}) ]] || continue
-		for resource in "${holdfast_resources[@]}"; do
-			resource=${resource%%+(/)} name=${item%%+(/)}
-			[ "${resource#/dev/}" != "${name#/dev/}" ] || continue 2
+		[[ -n $holdfast_item && ($1 != LV || -n ${FS[$holdfast_index]}) ]] || continue
+		for holdfast_resource in "${holdfast_resources[@]}"; do
+			holdfast_resource=${holdfast_resource%%+(/)} holdfast_name=${holdfast_item%%+(/)}
+			[ "${holdfast_resource#/dev/}" != "${holdfast_name#/dev/}" ] || continue 2
 		done
-		name="$holdfast_file: ${1}[$index]=$item is no resource of the package"
+		holdfast_name="$holdfast_file: ${1}[$holdfast_index]=$holdfast_item is no resource of the package"
 		if [[ $1 != @(IP|SERVICE_NAME) ]]; then
-			echo "$name; $cure"
+			echo "$holdfast_name; $holdfast_cure"
 			return 1
 		fi
-		echo "$name, which starts without it; $cure"
+		echo "$holdfast_name, which starts without it; $holdfast_cure"
 	done
 }
 
@@ -149,14 +149,20 @@ function holdfast_arrays_check {
 
 # holdfast_source_check FILE [ARGUMENT...]: the variables of a file that cannot be sourced would be missed.
 function holdfast_source_check {
-	"$BASH" -O extglob -n -- "${1-}" || holdfast_lacks_source=1
+	"$BASH" -O extglob -n -- "${1-}" || holdfast_unread=${1:-a file}
+}
+
+function holdfast_has_all_sources {
+	[ -z "$holdfast_unread" ] && return
+	echo "$holdfast_file: cannot source $holdfast_unread; if that may be missing, ask first: [ ! -r FILE ] || . FILE"
+	return 1
 }
 
 # A subshell must end the script too, unless that has ended already.
 function holdfast_word_refuse {
-	typeset own=$BASHPID
+	typeset holdfast_own=$BASHPID
 	echo "$holdfast_file: only ksh knows \"$1\"; begin the file with #!/bin/ksh" >&2
-	! command -p cmp -s /proc/$$/cmdline "/proc/$own/cmdline" || kill -SIGRTMAX $$
+	! command -p cmp -s /proc/$$/cmdline "/proc/$holdfast_own/cmdline" || kill -SIGRTMAX $$
 	exit 125
 }
 
@@ -173,7 +179,6 @@ function holdfast_bash_guard {
 	for word in print integer whence autoload; do
 		eval "function $word { holdfast_word_refuse $word; }"
 	done
-	shopt -s lastpipe
 	trap '[ -z "$holdfast_part" ] || exit 2; exit 125' SIGRTMAX
 	set -T
 	trap 'case ${holdfast_part:+head}:$BASH_COMMAND in
@@ -192,16 +197,24 @@ stop) holdfast_stage=halt ;;
 	exit
 	;;
 esac
-exit_value=0 holdfast_lacks_source=0
+exit_value=0 holdfast_unread=''
 [ -e /etc/cmcluster.conf ] || holdfast_part=${holdfast_part//\/etc\/cmcluster.conf/$SGCONFFILE}
+# The options of its first line come first.
+holdfast_pieces=("$(printf '%s\n' "$holdfast_part" | sed -nE '1s/^#!.*sh[0-9]* +(-[aefuvx]+) *$/set \1/p')")
+for holdfast_range in $holdfast_ranges; do
+	holdfast_pieces+=("$(printf '%s\n' "$holdfast_part" | sed -n "${holdfast_range}p")") || exit 1
+done
 [ -z "${BASH_VERSION-}" ] || holdfast_bash_guard
-# After "command", a fault does not end ksh.
-command eval "$holdfast_part"$'\nholdfast_part='
+for holdfast_piece in "${holdfast_pieces[@]}" holdfast_part=; do
+	# After "command", a fault does not end ksh.
+	command eval "$holdfast_piece"$'\nholdfast_piece=read'
+	[ "$holdfast_piece" = read ] || exit 2
+done
 [ -z "$holdfast_part" ] || exit 2
 PATH=$PATH:$SGSBIN
 # S1: after an error in an expansion, bash gives up the whole command. Then the caller exits with 125.
 if [ "$holdfast_stage" = run ]; then
-	[ "$holdfast_lacks_source" = 0 ] || exit 2
+	holdfast_has_all_sources || exit 2
 	(holdfast_arrays_check) || exit 2
 	holdfast_stage=toolkit
 	holdfast_toolkit start
@@ -211,5 +224,6 @@ if [ "$holdfast_stage" = run ]; then
 	exit "$exit_value"
 else
 	holdfast_halt
-	exit $((exit_value ? exit_value : holdfast_lacks_source))
+	holdfast_has_all_sources || exit
+	exit "$exit_value"
 fi

@@ -193,11 +193,12 @@ teardown_file() { box_down; }
 
 @test "a legacy start that fails is undone; the admin's own numbers count only with a case" {
 	cat >"$T/control" <<-END
+		readonly status=0
 		function customer_defined_run_cmds
 		{
 		STEPS=(one two)
-		echo \${STEPS[1]} | read step
-		echo \$step >>$T/trace
+		echo | while read -r _; do exit 0; done
+		echo \${STEPS[1]} >>$T/trace
 		false; test_return 60
 		echo on >>$T/trace
 		false; test_return 61
@@ -221,8 +222,12 @@ teardown_file() { box_down; }
 		#!/usr/bin/ksh
 		. /etc/cmcluster.conf
 		SERVICE_NAME[2]=" lost "
+		alias say=print
 		function await { integer i=1.5; }
-		function customer_defined_run_cmds { print run \$1 >>$T/trace; false; test_return 60; }
+		if true; then
+		function unused { :; }
+		fi
+		function customer_defined_run_cmds { say run \$1 >>$T/trace; false; test_return 60; }
 		function customer_defined_halt_cmds
 		{
 		set -A ALL one "t w o"
@@ -250,8 +255,10 @@ start_ends() {
 
 @test "S1: its failures count as under bash" {
 	start_ends 'start here none' '#!/bin/ksh' 'VG[0]=lost'
+	start_ends 'start here none' '#!/bin/ksh' break
 	start_ends 'start here none' '#!/bin/ksh' ". $T/missing"
 	start_ends 'start halt' '#!/bin/ksh' 'function customer_defined_run_cmds { echo $((1 / 0)); test_return 51; }'
+	start_ends 'start none' '#!/bin/bash -eu' 'function customer_defined_run_cmds { false; true; }'
 	[ ! -e "$T/trace" ]
 	start_ends 'start none' '#!/bin/ksh' 'function customer_defined_run_cmds { false; test_return 51; }'
 	trace_is undone
@@ -266,6 +273,8 @@ start_ends() {
 		start_ends 'start halt' ". $T/library" 'function customer_defined_run_cmds { word; exit 0; }'
 	done
 	start_ends 'start here none' ". $T/library" word
+	start_ends 'start here none' 'HERE=${BASH_SOURCE[0]%/*}'
+	logged 'control:1: the script has its name only in'
 	printf '%s\n' 'print() { :; }' 'function customer_defined_halt_cmds {' 'print x; integer=1; [[ $1 = whence ]]; echo integer x # set -A X a' \
 		'ksh <<END' 'set -A X a' 'END' '}' >"$T/control"
 	validate "customer_script $T/control"
@@ -388,6 +397,7 @@ start_ends() {
 	halt 'none halt'
 	start "customer_script $T/control"
 	await 'halted start here*'
+	logged 'cannot source variables'
 }
 
 @test "S11: a halt script that signals its process group has failed, and runs once" {
