@@ -28,8 +28,15 @@ function holdfast_end_check {
 # All that a stop does.
 function holdfast_halt {
 	holdfast_stage=halt
-	! typeset -f customer_defined_halt_cmds >/dev/null || customer_defined_halt_cmds
-	holdfast_end_check
+	# In a shell of its own, for the customer's function may exit. That undoes no failure.
+	(
+		trap '(($? == 0 && exit_value == 0)) || exit 1' EXIT
+		! typeset -f customer_defined_halt_cmds >/dev/null || customer_defined_halt_cmds
+		holdfast_end_check
+		exit "$exit_value"
+	)
+	# shellcheck disable=SC2181 # in a list, set -e would not count
+	(($? == 0)) || exit_value=1
 	holdfast_toolkit stop
 }
 
@@ -44,18 +51,14 @@ function test_return {
 	fi
 	exit_value=1
 	[ "$holdfast_stage" != halt ] || return 0
-	# In a shell of its own, for the customer's function may exit.
-	(
-		exit_value=0
-		if [ "$holdfast_stage" = toolkit ]; then
-			holdfast_stage=halt
-			holdfast_toolkit stop
-		else
-			holdfast_halt
-		fi
-		exit "$exit_value"
-	) || exit 125
-	exit 1
+	exit_value=0
+	if [ "$holdfast_stage" = toolkit ]; then
+		holdfast_stage=halt
+		holdfast_toolkit stop
+	else
+		holdfast_halt || exit 125
+	fi
+	exit $((exit_value ? 125 : 1))
 }
 
 # ---- toolkits ----
@@ -145,11 +148,15 @@ function holdfast_arrays_check {
 	done
 }
 
-# ---- where bash would go on after a fault (S1) ----
+# ---- where the shell would go on after a fault (S1) ----
 
 # holdfast_source_check FILE [ARGUMENT...]: the variables of a file that cannot be sourced would be missed.
 function holdfast_source_check {
-	"$BASH" -O extglob -n -- "${1-}" || holdfast_unread=${1:-a file}
+	if [ -n "${BASH_VERSION-}" ]; then
+		"$BASH" -O extglob -n -- "${1-}"
+	else
+		command -p ksh93 -n -- "${1-}" 2>/dev/null
+	fi || holdfast_unread=${1:-a file}
 }
 
 function holdfast_has_all_sources {
@@ -204,13 +211,18 @@ holdfast_pieces=("$(printf '%s\n' "$holdfast_part" | sed -nE '1s/^#!.*sh[0-9]* +
 for holdfast_range in $holdfast_ranges; do
 	holdfast_pieces+=("$(printf '%s\n' "$holdfast_part" | sed -n "${holdfast_range}p")") || exit 1
 done
-[ -z "${BASH_VERSION-}" ] || holdfast_bash_guard
+if [ -n "${BASH_VERSION-}" ]; then
+	holdfast_bash_guard
+else
+	trap 'case ${.sh.command} in ". "* | "source "*) eval "holdfast_source_check ${.sh.command#* }" ;; esac' DEBUG
+fi
 for holdfast_piece in "${holdfast_pieces[@]}" holdfast_part=; do
 	# After "command", a fault does not end ksh.
 	command eval "$holdfast_piece"$'\nholdfast_piece=read'
 	[ "$holdfast_piece" = read ] || exit 2
 done
 [ -z "$holdfast_part" ] || exit 2
+[ -n "${BASH_VERSION-}" ] || trap - DEBUG
 PATH=$PATH:$SGSBIN
 # S1: after an error in an expansion, bash gives up the whole command. Then the caller exits with 125.
 if [ "$holdfast_stage" = run ]; then

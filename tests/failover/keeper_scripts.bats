@@ -256,12 +256,29 @@ start_ends() {
 @test "S1: its failures count as under bash" {
 	start_ends 'start here none' '#!/bin/ksh' 'VG[0]=lost'
 	start_ends 'start here none' '#!/bin/ksh' break
+	printf '%s\n' 'ONE=1' 'if then' >"$T/broken file"
+	start_ends 'start here none' '#!/bin/ksh' "folder=$T" '. "$folder/broken file"'
 	start_ends 'start here none' '#!/bin/ksh' ". $T/missing"
 	start_ends 'start halt' '#!/bin/ksh' 'function customer_defined_run_cmds { echo $((1 / 0)); test_return 51; }'
 	start_ends 'start none' '#!/bin/bash -eu' 'function customer_defined_run_cmds { false; true; }'
 	[ ! -e "$T/trace" ]
 	start_ends 'start none' '#!/bin/ksh' 'function customer_defined_run_cmds { false; test_return 51; }'
 	trace_is undone
+}
+
+@test "S1: an exit of the halt function hides no failure, and spares no toolkit" {
+	script hanfs.sh
+	for shell in bash ksh; do
+		for row in 'true; test_return 52; exit 0:none none' 'false; test_return 52; exit 0:none halt' 'exit 3:none halt' \
+			'echo $((1 / 0)); test_return 52:none halt'; do
+			printf '%s\n' "#!/bin/$shell" "function customer_defined_halt_cmds { ${row%:*}; }" >"$T/control"
+			start "customer_script $T/control"
+			await 'running*'
+			halt "${row#*:}"
+			trace_is 'hanfs.sh start,hanfs.sh stop'
+			rm "$T/trace"
+		done
+	done
 }
 
 @test "S1: under bash a word of ksh is refused by the check, or else fails the call" {
