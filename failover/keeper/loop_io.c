@@ -168,12 +168,18 @@ static struct keep_event lock_act(enum keep_act act)
 	return (struct keep_event){ .kind = KEEP_REFUSED, .text = text };
 }
 
-static void needs_update(unsigned item)
+/* S5: any step of a halt may take the disks away. A call that is under way still changes what is left, unless it hangs. */
+static void needs_update(const struct keep_event *event)
 {
-	const struct resource *resource = &keeper->package->resources[item - 1];
+	for (unsigned i = 1; i <= core->count && core->run.phase == COPY_HALTING; i++) {
+		const struct resource *resource = &keeper->package->resources[i - 1];
+		const struct keep_item *it = &core->items[i];
+		const int is_still = !it->call || it->is_cancelled ||
+				     (event->kind == KEEP_DONE && event->item == i);
 
-	if (driver_of(resource)->needs_now)
-		core->needs[item] |= driver_of(resource)->needs_now(keeper, resource);
+		if (it->is_touched && is_still && driver_of(resource)->needs_now)
+			core->needs[i] |= driver_of(resource)->needs_now(keeper, resource);
+	}
 }
 
 /* S5: to take the disks away ends no address that the clearing of the package has missed. */
@@ -269,6 +275,7 @@ static void step(struct keep_event event)
 	if (event.has_inner_lock && !core->run.has_inner_lock)
 		keeper_say("it uses \"holdfast lock run\", so it does not fail fast");
 	event.unforked_ms = unforked_ms();
+	needs_update(&event);
 	added_look(&event);
 	processes_look(&event);
 	lapses_look(&event);
@@ -476,8 +483,6 @@ static void call_look(unsigned item)
 			item_say(item, " cannot tell yet: ", result.text);
 	}
 	caller_forget(item);
-	if (item && core->run.phase == COPY_HALTING)
-		needs_update(item);
 	step_after_end((struct keep_event){
 		.kind = KEEP_DONE,
 		.item = item,
@@ -597,9 +602,6 @@ static int memory_begin(struct err *err)
 	if (is_known) {
 		keeper_say("a new keeper takes up what is here");
 		callers_find();
-		/* S5: what is stuck gets no further call before its disks are taken. */
-		for (unsigned i = 1; i <= core->count && core->run.phase == COPY_HALTING; i++)
-			needs_update(i);
 	} else if (group_name_new(memory.group, err)) {
 		return err->rc;
 	} else if (memory_save(&memory)) {
