@@ -101,6 +101,21 @@ int storage_caches_take(const struct keeper *keeper, const struct resource *reso
 		       : 0;
 }
 
+int storage_cache_add(const struct keeper *keeper, const struct resource *resource,
+		      const char *number, struct err *err)
+{
+	char nodes[PATH_MAX], node[DEVICE_NODE_BYTES], line[DEVICE_NODE_BYTES + 1];
+
+	if (storage_number_is_guarded(keeper, number) || device_node(number, node))
+		return 0;
+	storage_marked_as(keeper, resource, "cached", nodes, sizeof nodes);
+	snprintf(line, sizeof line, "%s\n", node);
+	if (strstr(nodes, line))
+		return 0;
+	strncat(nodes, line, sizeof nodes - strlen(nodes) - 1);
+	return storage_mark_as(keeper, resource, "cached", nodes, err);
+}
+
 /* Returns whether nobody has it open any more. A stop that fails costs the node, so the readers of an offline disk go first. */
 static int readers_end(const char *node, const char *number)
 {

@@ -138,7 +138,8 @@ static void successor_note(const struct keeper *keeper, const struct resource *r
 	if (!taken->former || !taken_is(taken, top))
 		return;
 	is_named = is_named_so(keeper, taken->source, top, number);
-	if (!is_named && !taken_btrfs_lasts(taken))
+	if ((!is_named && !taken_btrfs_lasts(taken)) ||
+	    storage_cache_add(keeper, resource, taken->number, &ignored))
 		return;
 	taken->former = NULL;
 	if (taken_write(keeper, resource, taken->number, top, taken->source, taken->point,
@@ -180,7 +181,9 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 
 	if (count && has_news(taken, top) && taken_is(taken, top))
 		news_note(keeper, resource, taken, *top);
-	else if (count && !taken_is(taken, top) && is_renumbered(keeper, name, taken, top, number))
+	else if (count && !taken_is(taken, top) &&
+		 is_renumbered(keeper, name, taken, top, number) &&
+		 storage_cache_add(keeper, resource, number, &ignored) == 0)
 		taken_write(keeper, resource, number, top, name, taken->point, &ignored);
 	else
 		return count;

@@ -122,6 +122,10 @@ int storage_evict(const struct keeper *keeper, struct err *err);
 int storage_caches_take(const struct keeper *keeper, const struct resource *resource,
 			const char *name, const char *node, struct err *err);
 
+/* The mount has gone over to the device of this number. Let the stop see to its cache too. It does not wait. */
+int storage_cache_add(const struct keeper *keeper, const struct resource *resource,
+		      const char *number, struct err *err);
+
 /* When its mounts and its fsck have ended: write the dirty pages of those that are not guarded.
  * RC_BUSY: that has failed, and somebody keeps the cache alive. */
 resource_call storage_caches_end;

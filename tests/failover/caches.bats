@@ -53,6 +53,24 @@ share() {
 	cmp -n 8 data.disk <(echo repaired)
 }
 
+@test "S5: so it is on a device to which the mount has followed the admin" {
+	cluster 2 --packages --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	mkfs.ext4 -q -b 4096 data.disk 16M
+	ln data.disk again.disk
+	share data
+	share again
+	on a ln -s data /dev/shared/name
+	on a holdfast package add db --node a --fs /dev/shared/name:/run/db
+	on a holdfast package maintain db
+	on a sh -ec 'umount /run/db; ln -sfn again /dev/shared/name; mount /dev/shared/name /run/db'
+	on a holdfast package maintain --off db
+	eventually on a sh -c 'readlink /run/holdfast/packages/db/taken.0 | grep "^$(stat -c %Hr:%Lr /dev/shared/again) "'
+	on a holdfast package maintain db
+	on a sh -ec 'umount /run/db; printf repaired 1<>/dev/shared/name'
+	on a holdfast package stop db
+	cmp -n 8 data.disk <(echo repaired)
+}
+
 mapped_on_b() {
 	cat >bare.py <<-EOF
 		import os, socket, time
