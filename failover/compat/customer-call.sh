@@ -18,8 +18,9 @@ holdfast_keeper=$holdfast_folder/../holdfast-keeper
 [ -e "$holdfast_keeper" ] || holdfast_keeper=$holdfast_folder/../../../bin/holdfast-keeper
 
 # S1: where ksh gives up a function midway, that returns with an error. One that ends with test_return never does otherwise.
+# Under bash only a trap of the script on ERR makes it count.
 function holdfast_end_check {
-	(($? == 0)) || [ -n "${BASH_VERSION-}" ] || {
+	(($? == 0)) || [[ -n ${BASH_VERSION-} && -z ${holdfast_err_trap-} ]] || {
 		echo "$holdfast_file: its $holdfast_stage function has ended with an error, and not with test_return"
 		exit 125
 	}
@@ -27,17 +28,18 @@ function holdfast_end_check {
 
 # All that a stop does.
 function holdfast_halt {
-	holdfast_stage=halt
-	# In a shell of its own, for the customer's function may exit. That undoes no failure.
-	(
-		trap '(($? == 0 && exit_value == 0)) || exit 1' EXIT
-		! typeset -f customer_defined_halt_cmds >/dev/null || customer_defined_halt_cmds
-		holdfast_end_check
-		exit "$exit_value"
-	)
-	# shellcheck disable=SC2181 # in a list, set -e would not count
-	(($? == 0)) || exit_value=1
+	holdfast_stage=halt holdfast_owes_toolkit=yes
+	! typeset -f customer_defined_halt_cmds >/dev/null || customer_defined_halt_cmds
+	holdfast_end_check
+	holdfast_owes_toolkit=
 	holdfast_toolkit stop
+}
+
+# The EXIT trap of a halt. The customer's function may exit: that spares no toolkit, and undoes no failure.
+function holdfast_halt_end {
+	typeset holdfast_ending=$?
+	[ -z "${holdfast_owes_toolkit-}" ] || holdfast_toolkit stop
+	exit $((holdfast_ending ? holdfast_ending : exit_value))
 }
 
 # test_return NUMBER: judge the command before it. A start that fails is undone, and ends; a halt goes on.
@@ -51,14 +53,19 @@ function test_return {
 	fi
 	exit_value=1
 	[ "$holdfast_stage" != halt ] || return 0
-	exit_value=0
-	if [ "$holdfast_stage" = toolkit ]; then
-		holdfast_stage=halt
-		holdfast_toolkit stop
-	else
-		holdfast_halt || exit 125
-	fi
-	exit $((exit_value ? 125 : 1))
+	# In a shell of its own, for the customer's function may exit.
+	(
+		trap holdfast_halt_end EXIT
+		exit_value=0
+		if [ "$holdfast_stage" = toolkit ]; then
+			holdfast_stage=halt
+			holdfast_toolkit stop
+		else
+			holdfast_halt
+		fi
+		exit "$exit_value"
+	) || exit 125
+	exit 1
 }
 
 # ---- toolkits ----
@@ -141,6 +148,7 @@ function holdfast_array_check {
 # The file may have changed since the apply, or source another. control_script_compare() foretells this.
 function holdfast_arrays_check {
 	set +efu
+	[ -z "${BASH_VERSION-}" ] || shopt -s extglob
 	eval "$SG_PACKAGE_VARIABLES"
 	for holdfast_pair in VG:SG_VG LV:SG_FS_NAME FS:SG_FS_DIRECTORY IP:SG_IP_ADDRESS SERVICE_NAME:SG_SERVICE_NAME \
 		{MD,CVM_DG,VXVM_DG,DEFERRED_RESOURCE_NAME,DTC_NAME,XFS}:holdfast_none; do
@@ -152,6 +160,9 @@ function holdfast_arrays_check {
 
 # holdfast_source_check FILE [ARGUMENT...]: the variables of a file that cannot be sourced would be missed.
 function holdfast_source_check {
+	[ "${1-}" != -- ] || shift
+	# A pipe can be read only once.
+	[ ! -p "${1-}" ] && [ ! -S "${1-}" ] || return 0
 	if [ -n "${BASH_VERSION-}" ]; then
 		"$BASH" -O extglob -n -- "${1-}"
 	else
@@ -223,6 +234,7 @@ for holdfast_piece in "${holdfast_pieces[@]}" holdfast_part=; do
 done
 [ -z "$holdfast_part" ] || exit 2
 [ -n "${BASH_VERSION-}" ] || trap - DEBUG
+holdfast_err_trap=$(trap -p ERR)
 PATH=$PATH:$SGSBIN
 # S1: after an error in an expansion, bash gives up the whole command. Then the caller exits with 125.
 if [ "$holdfast_stage" = run ]; then
@@ -235,6 +247,7 @@ if [ "$holdfast_stage" = run ]; then
 	holdfast_end_check
 	exit "$exit_value"
 else
+	[ -n "$(trap -p EXIT)" ] || trap holdfast_halt_end EXIT
 	holdfast_halt
 	holdfast_has_all_sources || exit
 	exit "$exit_value"

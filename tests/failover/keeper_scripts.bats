@@ -281,6 +281,25 @@ start_ends() {
 	done
 }
 
+@test "S1: a halt function runs in the script's own shell, with no options of ours" {
+	for shell in bash ksh; do
+		printf '%s\n' "#!/bin/$shell" 'trap '\''exit $BAD'\'' EXIT' 'BAD=0' \
+			'function customer_defined_halt_cmds { BAD=1; }' >"$T/control"
+		start "customer_script $T/control"
+		await 'running*'
+		halt 'none halt'
+	done
+	printf '%s\n' 'trap "exit 1" ERR' 'function customer_defined_halt_cmds { return 1; }' >"$T/control"
+	start "customer_script $T/control"
+	await 'running*'
+	halt 'none halt'
+	echo "function customer_defined_halt_cmds { if !(echo halt >>$T/trace); then exit 1; fi; }" >"$T/control"
+	start "customer_script $T/control"
+	await 'running*'
+	halt
+	trace_is halt
+}
+
 @test "S1: under bash a word of ksh is refused by the check, or else fails the call" {
 	for word in 'set -A X a' 'integer i=0' print 'x=$(print -n "a")' 'true && typeset -Z3 y=7'; do
 		printf '%s\n' '#!/bin/sh' "function customer_defined_halt_cmds { $word; }" >"$T/control"
