@@ -26,8 +26,18 @@ function holdfast_end_check {
 	}
 }
 
-# All that a stop does.
-function holdfast_halt {
+function holdfast_depth {
+	if [ -n "${BASH_VERSION-}" ]; then holdfast_depth=$BASH_SUBSHELL; else eval 'holdfast_depth=${.sh.subshell}'; fi
+}
+
+# From a subshell: end the script with a failure, unless it has ended already.
+function holdfast_abort {
+	! command -p grep -aqs customer-call /proc/$$/cmdline || kill -s RTMAX $$
+	exit 125
+}
+
+# All that a stop does. In a "function", ksh would turn set -e off.
+holdfast_halt() {
 	holdfast_stage=halt holdfast_owes_toolkit=yes
 	! typeset -f customer_defined_halt_cmds >/dev/null || customer_defined_halt_cmds
 	holdfast_end_check
@@ -48,15 +58,20 @@ function test_return {
 	typeset holdfast_status=$?
 	[ "$holdfast_status" -ne 0 ] || return 0
 	echo "${FUNCNAME[1]-$holdfast_stage}: exit status $holdfast_status before test_return ${1-}"
-	if [[ ${1-} == +([0-9]) ]] && [ "$1" -gt 53 ] && ! command -p grep -aqE "^[[:space:]]*$1[[:space:]]*\)" "$holdfast_file"; then
+	if [[ ${1-} == +([0-9]) ]] && [ "$1" -gt 53 ] &&
+		! command -p grep -aqE "^[[:space:]0-9|(\"']*\<$1\>[[:space:]0-9|\"']*\)" "$holdfast_file"; then
 		return 0
 	fi
+	# S1: in a pipeline, the variable and the exit would reach nobody.
+	holdfast_depth
+	((holdfast_depth == holdfast_own_depth)) || holdfast_abort
 	exit_value=1
 	[ "$holdfast_stage" != halt ] || return 0
-	# In a shell of its own, for the customer's function may exit.
+	# In a shell of its own, for the customer's function may exit. In a list, its set -e would not count.
+	set +e
 	(
 		trap holdfast_halt_end EXIT
-		exit_value=0
+		exit_value=0 holdfast_own_depth=1
 		if [ "$holdfast_stage" = toolkit ]; then
 			holdfast_stage=halt
 			holdfast_toolkit stop
@@ -64,8 +79,8 @@ function test_return {
 			holdfast_halt
 		fi
 		exit "$exit_value"
-	) || exit 125
-	exit 1
+	)
+	exit $(($? ? 125 : 1))
 }
 
 # ---- toolkits ----
@@ -176,12 +191,9 @@ function holdfast_has_all_sources {
 	return 1
 }
 
-# A subshell must end the script too, unless that has ended already.
 function holdfast_word_refuse {
-	typeset holdfast_own=$BASHPID
 	echo "$holdfast_file: only ksh knows \"$1\"; begin the file with #!/bin/ksh" >&2
-	! command -p cmp -s /proc/$$/cmdline "/proc/$holdfast_own/cmdline" || kill -SIGRTMAX $$
-	exit 125
+	holdfast_abort
 }
 
 # holdfast_options_check COMMAND
@@ -197,7 +209,6 @@ function holdfast_bash_guard {
 	for word in print integer whence autoload; do
 		eval "function $word { holdfast_word_refuse $word; }"
 	done
-	trap '[ -z "$holdfast_part" ] || exit 2; exit 125' SIGRTMAX
 	set -T
 	trap 'case ${holdfast_part:+head}:$BASH_COMMAND in
 	head:". "* | head:"source "*) eval "holdfast_source_check ${BASH_COMMAND#* }" ;;
@@ -215,7 +226,8 @@ stop) holdfast_stage=halt ;;
 	exit
 	;;
 esac
-exit_value=0 holdfast_unread=''
+exit_value=0 holdfast_own_depth=0 holdfast_unread=''
+trap '[ -z "$holdfast_part" ] || exit 2; exit 125' RTMAX
 [ -e /etc/cmcluster.conf ] || holdfast_part=${holdfast_part//\/etc\/cmcluster.conf/$SGCONFFILE}
 # The options of its first line come first.
 holdfast_pieces=("$(printf '%s\n' "$holdfast_part" | sed -nE '1s/^#!.*sh[0-9]* +(-[aefuvx]+) *$/set \1/p')")
@@ -230,9 +242,12 @@ fi
 for holdfast_piece in "${holdfast_pieces[@]}" holdfast_part=; do
 	# After "command", a fault does not end ksh.
 	command eval "$holdfast_piece"$'\nholdfast_piece=read'
-	[ "$holdfast_piece" = read ] || exit 2
+	[ "$holdfast_piece" = read ] || break
 done
-[ -z "$holdfast_part" ] || exit 2
+if [ -n "$holdfast_part" ]; then
+	echo "$holdfast_file: the shell has given up before the end of the customer's functions"
+	exit 2
+fi
 [ -n "${BASH_VERSION-}" ] || trap - DEBUG
 holdfast_err_trap=$(trap -p ERR)
 PATH=$PATH:$SGSBIN

@@ -222,6 +222,9 @@ teardown_file() { box_down; }
 		#!/usr/bin/ksh
 		. /etc/cmcluster.conf
 		SERVICE_NAME[2]=" lost "
+		: <<'OLD'
+		function former { :; }
+		OLD
 		alias say=print
 		function await { integer i=1.5; }
 		if true; then
@@ -261,6 +264,9 @@ start_ends() {
 	start_ends 'start here none' '#!/bin/ksh' ". $T/missing"
 	start_ends 'start halt' '#!/bin/ksh' 'function customer_defined_run_cmds { echo $((1 / 0)); test_return 51; }'
 	start_ends 'start none' '#!/bin/bash -eu' 'function customer_defined_run_cmds { false; true; }'
+	for shell in bash ksh; do
+		start_ends 'start halt' "#!/bin/$shell" 'function customer_defined_run_cmds { { false; test_return 51; } | cat; }'
+	done
 	[ ! -e "$T/trace" ]
 	start_ends 'start none' '#!/bin/ksh' 'function customer_defined_run_cmds { false; test_return 51; }'
 	trace_is undone
@@ -270,8 +276,10 @@ start_ends() {
 	script hanfs.sh
 	for shell in bash ksh; do
 		for row in 'true; test_return 52; exit 0:none none' 'false; test_return 52; exit 0:none halt' 'exit 3:none halt' \
-			'echo $((1 / 0)); test_return 52:none halt'; do
-			printf '%s\n' "#!/bin/$shell" "function customer_defined_halt_cmds { ${row%:*}; }" >"$T/control"
+			'echo $((1 / 0)); test_return 52:none halt' 'false; test_return 61:none halt' \
+			'{ false; test_return 52; } | cat; test_return 52:none halt' '(false; test_return 52); true:none halt'; do
+			printf '%s\n' "#!/bin/$shell" "function customer_defined_halt_cmds { ${row%:*}; }" \
+				'# END OF CUSTOMER DEFINED FUNCTIONS' ' 60|"61" ) exit_value=1 ;;' >"$T/control"
 			start "customer_script $T/control"
 			await 'running*'
 			halt "${row#*:}"
@@ -289,10 +297,12 @@ start_ends() {
 		await 'running*'
 		halt 'none halt'
 	done
-	printf '%s\n' 'trap "exit 1" ERR' 'function customer_defined_halt_cmds { return 1; }' >"$T/control"
-	start "customer_script $T/control"
-	await 'running*'
-	halt 'none halt'
+	for text in $'trap "exit 1" ERR\ncustomer_defined_halt_cmds() { return 1; }' $'#!/bin/ksh -e\ncustomer_defined_halt_cmds() { false; true; }'; do
+		echo "$text" >"$T/control"
+		start "customer_script $T/control"
+		await 'running*'
+		halt 'none halt'
+	done
 	echo "function customer_defined_halt_cmds { if !(echo halt >>$T/trace); then exit 1; fi; }" >"$T/control"
 	start "customer_script $T/control"
 	await 'running*'
@@ -331,14 +341,14 @@ start_ends() {
 }
 
 @test "S11: a legacy start that cannot be undone is a failed halt" {
-	for undo in 'false; test_return 52' 'exit 2'; do
+	for undo in 'false; test_return 52' 'exit 2' 'set -e; false; true'; do
 		printf '%s\n' 'customer_defined_run_cmds() { false; test_return 51; }' \
 			"customer_defined_halt_cmds() { echo undo >>$T/trace; $undo; }" >"$T/control"
 		start "customer_script $T/control"
 		await 'halted*ended*'
 		[[ $(ask read) == 'halted start halt ended'* ]]
 	done
-	trace_is undo,undo
+	trace_is undo,undo,undo
 }
 
 @test "a legacy control script starts and stops its toolkit" {
