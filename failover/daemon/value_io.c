@@ -241,13 +241,13 @@ static int value_bars(const struct package_criterion *criterion, const char *val
 	return !criterion_holds(criterion, value) && !(runs && strcmp(value, "unknown") == 0);
 }
 
-/* Does a generic resource of this name, or with NULL any, keep the package from that node? */
+/* Does a generic resource of this name, or with "" any, keep the package from that node? */
 static bool value_lacks(const struct package *package, const char *name, unsigned node, bool runs)
 {
 	for (unsigned c = 0; c < package->criteria_count; c++) {
 		const struct package_criterion *it = &package->criteria[c];
 
-		if ((!name || strcmp(it->name, name) == 0) &&
+		if ((!*name || strcmp(it->name, name) == 0) &&
 		    value_bars(it, value_of(node, it->name), runs))
 			return true;
 	}
@@ -258,7 +258,7 @@ const char *value_newly_lacking(const struct package *old, const struct package 
 				unsigned node)
 {
 	/* It leaves that node in any case. */
-	if (value_lacks(old, NULL, node, true))
+	if (value_lacks(old, "", node, true))
 		return NULL;
 	for (unsigned c = 0; c < next->criteria_count; c++) {
 		const char *name = next->criteria[c].name;
@@ -665,7 +665,7 @@ int value_fact(const struct package *package, struct turn_fact *fact)
 		are_all_up &= !flaps && member_is_true(subnets.up, name);
 		is_any_changing |= is_changing;
 	}
-	if (value_lacks(package, NULL, packaged.self, fact->state != COPY_HALTED))
+	if (value_lacks(package, "", packaged.self, fact->state != COPY_HALTED))
 		fact->lacks = FAILURE_VALUE;
 	if (package->type == PACKAGE_PROMOTABLE && (is_promoted || !is_any_changing))
 		promotion_fact(package, fact);
