@@ -26,6 +26,7 @@ function holdfast_end_check {
 	}
 }
 
+# Set the variable of this name: how many subshells deep the caller is.
 function holdfast_depth {
 	if [ -n "${BASH_VERSION-}" ]; then holdfast_depth=$BASH_SUBSHELL; else eval 'holdfast_depth=${.sh.subshell}'; fi
 }

@@ -9,7 +9,7 @@
  *	holdfast-keeper --script	has its control script a flaw here? Then the same two lines, and one for the effect.
  *	holdfast-keeper --close		make its mount points immutable. Exit 0, or 1 with a line on stderr.
  *	holdfast-keeper --after-crash PATH	has the agent of this record ended? Exit as enum crash_finding.
- *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-script.
+ *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-call.sh.
  */
 #include "failover/keeper/keeper.h"
 #include "failover/client/awake_io.h"
