@@ -174,7 +174,8 @@ def regroup(lab):
     b = pair.b
     b.run("holdfast package maintain db && systemctl stop rows && umount /srv/db && lvm vgrename shared-data old && "
           "lvm vgcreate shared-data /dev/vdc && lvm lvcreate -L 8M -n raw shared-data", within=PATIENCE)
-    b.start("exec sleep 1000 <>/dev/shared-data/raw", name="writer")
+    user = b.start("exec 3<>/dev/shared-data/raw; echo open; exec sleep 1000", name="user")
+    user.wait_line("^open", within=PATIENCE)
     b.run("holdfast package stop db && ! ls /sys/block | grep dm-", within=PATIENCE)
 
 
