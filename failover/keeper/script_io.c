@@ -132,7 +132,7 @@ static int script_start(const struct keeper *keeper, const struct resource *reso
 		return status;
 	if (resource->script.is_customer && status == CUSTOMER_NOT_UNDONE) {
 		err_set(err, RC_STATE, "clear up by hand before you start the package again",
-			"undoing it has failed too");
+			"it is not undone");
 		return NOT_UNDONE;
 	}
 	/* One that was killed has said nothing about other nodes, and has undone nothing. */
