@@ -471,7 +471,7 @@ static pid_t child_fork(int gate)
 	prctl(PR_SET_NAME, "holdfast-call");
 	dup2(gate, KEEPER_ALIVE_FD);
 	closefrom(KEEPER_ALIVE_FD + 1);
-	/* A script may signal its process group, or all that bears the name of its package. Its result must still be told. */
+	/* A script may signal its process group. Its result must still be told. */
 	sigemptyset(&strays);
 	sigaddset(&strays, SIGTERM);
 	sigaddset(&strays, SIGINT);

@@ -310,6 +310,16 @@ static int keep(const char *name)
 	return 1;
 }
 
+/* Scripts look for their daemon by `ps | grep NAME`, and its name is often that of the package. They must not find us. */
+static const char *name_hide(char *argument)
+{
+	static char name[PACKAGE_NAME_BYTES];
+
+	snprintf(name, sizeof name, "%s", argument);
+	memset(argument, 0, strlen(argument));
+	return name;
+}
+
 int main(int argc, char **argv)
 {
 	struct flock own = { .l_type = F_WRLCK, .l_start = 1, .l_len = 1 };
@@ -331,7 +341,7 @@ int main(int argc, char **argv)
 		return trust(argv[2]);
 	if (argc == 2 && argv[1][0] != '-' && fcntl(KEEPER_ALIVE_FD, F_SETLK, &own) == 0 &&
 	    fcntl(KEEPER_ALIVE_FD, F_OFD_SETLK, &inherited) == 0)
-		return keep(argv[1]);
+		return keep(name_hide(argv[1]));
 	fputs("holdfast-keeper: packaged runs this program; see holdfast package --help\n", stderr);
 	return 2;
 }

@@ -11,6 +11,9 @@ nodes() { "$BATS_TEST_DIRNAME/../cluster/nodes.sh" "$@" 3>&-; }
 
 on() { nodes on "$@"; }
 
+# keeper_of NODE PACKAGE: its pid
+keeper_of() { on "$1" "$BATS_TEST_DIRNAME/../failover/keeper_of.sh" "$2"; }
+
 await() { nodes await "$@"; }
 
 nodes_setup() {

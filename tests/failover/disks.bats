@@ -1075,7 +1075,7 @@ is_blocked_with_its_disks() {
 	on a ln -sfn db /dev/shared/name
 	must a package-stop '"name":"db"'
 	noted 'scratch: stop'
-	on a sh -c 'kill -KILL $(pgrep -oxf "holdfast-keeper db")'
+	on a kill -KILL "$(keeper_of a db)"
 	is_blocked_with_its_disks
 }
 
@@ -1278,7 +1278,7 @@ guest_add() {
 	on a env SG_PACKAGE_NAME=db cmmodnet -a -i 10.13.1.50 10.13.1.0
 	# Its calls get no socket, so they cannot remove the address.
 	local keeper
-	keeper=$(on a pgrep -oxf 'holdfast-keeper db')
+	keeper=$(keeper_of a db)
 	on a setsid -f strace -f -o /dev/null -e trace=socket -e inject=socket:error=EPERM -p "$keeper" &>/dev/null 3>&-
 	eventually on a grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
 	must a package-move '"name":"db"'

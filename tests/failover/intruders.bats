@@ -344,5 +344,5 @@ waiters_are() { [ "$(inside ps -u nobody -o wchan:32= | grep -cE 'wait_for_partn
 	ulimit -Sc "$(ulimit -Hc)"
 	start 'service_name s' 'service_cmd /bin/sleep 1001'
 	await 'running*'
-	inside grep -E 'core file size +0 ' "/proc/$(inside pgrep -oxf "holdfast-keeper $P")/limits"
+	inside grep -E 'core file size +0 ' "/proc/$(keeper_pid)/limits"
 }

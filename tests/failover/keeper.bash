@@ -62,12 +62,17 @@ halt() {
 	await "halted ${1:-none none} ended*"
 }
 
+keeper_pid() { inside "$BATS_TEST_DIRNAME/keeper_of.sh" "$P"; }
+
 keeper_kill() {
-	inside kill -KILL "$(inside pgrep -oxf "holdfast-keeper $P")"
+	inside kill -KILL "$(keeper_pid)"
 	await '* ended *'
 }
 
-call_pid() { inside pgrep -P "$(inside pgrep -oxf "holdfast-keeper $P")" -x holdfast-call; }
+call_pid() { inside pgrep -P "$(keeper_pid)" -x holdfast-call; }
+
+# call_has_ended PID
+call_has_ended() { ! inside grep -qs holdfast "/proc/$1/cmdline"; }
 
 # The keeper makes that call again.
 call_kill() { inside kill -KILL "$(call_pid)"; }
@@ -111,7 +116,7 @@ agent() {
 # opens_fail PATH: the calls of the keeper cannot open it, until the test ends strace
 opens_fail() {
 	local keeper
-	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	keeper=$(keeper_pid)
 	inside setsid -f strace -f -o "$T/opens" -P "$1" -e trace=openat -e inject=openat:error="${2:-ENFILE}" -p "$keeper" &>/dev/null
 	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
 }

@@ -308,9 +308,10 @@ few_inodes() {
 	await 'failing service*'
 	ask tell halted
 	eventually trace_is 'slow start,slow stop'
+	call=$(call_pid)
 	keeper_kill
 	touch "$T/stop.go"
-	eventually is_gone "holdfast-keeper $P"
+	eventually call_has_ended "$call"
 	ask adopt halted
 	await 'halted service none ended*'
 	trace_is 'slow start,slow stop'
@@ -323,9 +324,10 @@ few_inodes() {
 	await 'running*'
 	ask tell halted
 	eventually trace_is 'slow start,bad start,bad stop,slow stop'
+	call=$(call_pid)
 	keeper_kill
 	touch "$T/stop.go"
-	eventually is_gone "holdfast-keeper $P"
+	eventually call_has_ended "$call"
 	ask adopt halted
 	await 'halted none halt ended*'
 	inside grep -q '"has_leftovers":1' "/run/holdfast/packages/$P/report"
@@ -376,9 +378,10 @@ few_inodes() {
 	for _ in 1 2 3 4; do
 		touch "$T/hold"
 		eventually test -e "$T/held"
+		call=$(call_pid)
 		keeper_kill
 		rm "$T/hold"
-		eventually is_gone "holdfast-keeper $P"
+		eventually call_has_ended "$call"
 		mv "$T/held" "$T/hold"
 		ask adopt running
 	done
@@ -502,7 +505,7 @@ few_inodes() {
 	local keeper
 	start "${SLEEPER[@]}" 'service_halt_timeout 1'
 	await 'running*'
-	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	keeper=$(keeper_pid)
 	inside setsid -f strace -o /dev/null -e inject=clone,clone3:error=EAGAIN -p "$keeper" &>/dev/null
 	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
 	ask tell halted
@@ -517,11 +520,20 @@ few_inodes() {
 	script web '[ $1 != start ] || { sleep 1003 & }'
 	start "external_script $T/db" "external_script $T/web"
 	await 'running*'
-	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	keeper=$(keeper_pid)
 	# Stop, drain and clear of web.
 	inside setsid -f strace -o /dev/null -e inject=clone,clone3:error=EAGAIN:when=3 -p "$keeper" &>/dev/null
 	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
 	halt
 	logged 'clear must wait'
 	grep -qx alive "$T/trace"
+}
+
+@test "a script that looks for a process by the package's name finds no keeper" {
+	P=mysqld
+	script look '! pgrep -f "^holdfast.*mysqld"'
+	start "external_script $T/look"
+	await 'running*'
+	inside lslocks -no PID,PATH | grep -E "^ *$(keeper_pid) .*/packages/mysqld/"
+	halt
 }

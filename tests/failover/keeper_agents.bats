@@ -418,7 +418,7 @@ odd_monitor() {
 		'if rm flood.now; then' 'kill -STOP "$(<keeper)"' 'for i in {1..300}; do (true &); done' 'touch flooded' 'fi ;;' 'esac'
 	start 'agent_name f' "agent_type ocf:$T/flood" 'agent_monitor_interval 0.1'
 	await 'running*'
-	inside pgrep -oxf "holdfast-keeper $P" >"$T/keeper"
+	keeper_pid >"$T/keeper"
 	touch "$T/flood.now"
 	eventually test -e "$T/flooded"
 	eventually inside pgrep -r Z -P "$(<"$T/keeper")" -x holdfast-call

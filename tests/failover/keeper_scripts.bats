@@ -477,7 +477,7 @@ start_ends() {
 	script second '[ "$1" = start ] || { kill -KILL "$(<keeper)"; touch shot; }'
 	start "external_script $T/first" "external_script $T/second" 'halt_script_timeout 3'
 	await 'running*'
-	inside pgrep -oxf "holdfast-keeper $P" >"$T/keeper"
+	keeper_pid >"$T/keeper"
 	ask tell halted
 	eventually test -e "$T/shot"
 	until_s=$(($(inside jq .halt_until "/run/holdfast/packages/$P/memory") / 1000000000))

@@ -14,7 +14,7 @@ setup() {
 	nodes_setup
 	cluster 3 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'STOP_TIMEOUT 20s'
 	on a holdfast package add web --node a -- sleep 900
-	keeper=$(on a pgrep -oxf 'holdfast-keeper web')
+	keeper=$(keeper_of a web)
 }
 
 teardown() { nodes_teardown; }

@@ -169,7 +169,7 @@ hidden_copy_halts() {
 	exec {held}<&-
 	there 'mkdir srv/db/in; mount --bind --make-private srv/db/in srv/db/in; mount --mkdir -t tmpfs layer srv/db/in/layer'
 	sandbox "$P"
-	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	keeper=$(keeper_pid)
 	inside setsid -f strace -f -o "$T/calls" -P "$R/srv" -P "$R/srv/db" "$@" -p "$keeper" &>/dev/null
 	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
 	inside setsid -f timeout 90 perl -e "\$0 = 'writer'; select undef, undef, undef, 0.02 while -d '$R/srv/db/lost+found';
@@ -203,7 +203,7 @@ hidden_copy_halts() {
 	disk_make
 	start "fs_name $device" "fs_directory $R/srv/db"
 	await 'running*'
-	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	keeper=$(keeper_pid)
 	inside setsid -f strace -f -o "$T/calls" -e trace=umount2 -e inject=umount2:delay_exit=300ms -p "$keeper" &>/dev/null
 	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
 	there 'umount srv/db; chattr -i srv/db; mount -t tmpfs -o ro holdfast-seal srv/db'
@@ -376,7 +376,7 @@ hidden_copy_halts() {
 	bind_start
 	inside setsid -f unshare --mount perl -e "chroot '$R/srv/db'; chdir '/'; \$0 = '$P'; sleep 900" &>/dev/null
 	eventually pid_of "$P"
-	keeper=$(inside pgrep -oxf "holdfast-keeper $P")
+	keeper=$(keeper_pid)
 	inside setsid -f strace -f -o "$T/opens" -e trace=socketpair -e inject=socketpair:error=EAGAIN -p "$keeper" &>/dev/null
 	eventually inside grep -q 'TracerPid:.[1-9]' "/proc/$keeper/status"
 	ask tell halted

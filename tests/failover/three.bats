@@ -168,7 +168,7 @@ lockd_stalls() {
 	package web 'service_restart 1'
 	package other
 	runs_on a web
-	on a kill -STOP "$(on a pgrep -oxf 'holdfast-keeper web')"
+	on a kill -STOP "$(keeper_of a web)"
 	eventually has_said 'package web: its keeper on a hangs'
 	service_kill a web
 	eventually has_said 'package web has restarted a service'
@@ -180,7 +180,7 @@ lockd_stalls() {
 	runs_on a web
 	# shellcheck disable=SC2034 # the teardown has no cluster to remove it from
 	added=()
-	on a kill -STOP "$(on a pgrep -oxf 'holdfast-keeper web')"
+	on a kill -STOP "$(keeper_of a web)"
 	printf '%s\n' 'package_name m' 'package_type promotable' 'agent_name m' 'agent_type ocf:heartbeat:Stateful' \
 		'agent_monitor_timeout 100' >m.conf
 	on a holdfast package add m.conf
