@@ -75,7 +75,8 @@ void plan_make(const struct plan_world *world, struct plan *plan);
 const char *plan_say(const struct plan_world *world, unsigned package, struct plan_reason reason,
 		     char text[PLAN_TEXT_BYTES]);
 
-/* What is proven of all lost copies of a package; PROVEN_ALL if it has none. */
+/* What is proven of all lost copies of a package; PROVEN_ALL if it has none. Nothing is while the only copy of a failover
+ * package is detached: a lost copy may turn out to be that, after the keeper of its successor has begun (S5). */
 unsigned plan_proven(const struct plan_world *world, unsigned package);
 
 #endif

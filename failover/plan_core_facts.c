@@ -22,9 +22,13 @@ unsigned plan_proven(const struct plan_world *world, unsigned package)
 {
 	unsigned proven = PROVEN_ALL;
 
-	EACH_NODE (n, ALL_NODES)
+	EACH_NODE (n, ALL_NODES) {
 		if (is_lost(world, package, n))
 			proven &= world->nodes[n].proven;
+		else if (world->packages[package]->type == PACKAGE_FAILOVER &&
+			 world->states[package].copies[n].state == COPY_DETACHED)
+			proven = 0;
+	}
 	return proven;
 }
 

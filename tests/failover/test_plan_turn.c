@@ -715,6 +715,15 @@ static void the_last_node_needs_its_proof_too(void **)
 	world.states[0].copies[CLUSTER_NODES_MAX].state = COPY_HALTED;
 }
 
+static void a_lost_copy_that_turns_out_to_be_detached_is_not_proven(void **)
+{
+	world.nodes[A] = (struct plan_node){ .state = NODE_LOST, .proven = PROVEN_DATA };
+	copy->state = COPY_DETACHED;
+	assert_int_equal(plan_proven(&world, 0), 0);
+	package.type = PACKAGE_MULTI_NODE;
+	assert_int_equal(plan_proven(&world, 0), PROVEN_ALL);
+}
+
 static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **)
 {
 	const struct plan_node other = world.nodes[B];
@@ -812,6 +821,8 @@ int main(void)
 		cmocka_unit_test_setup(leftovers_count_on_a_lost_copy_too, begin),
 		cmocka_unit_test_setup(the_loss_of_a_base_excuses_no_leftovers, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
+		cmocka_unit_test_setup(a_lost_copy_that_turns_out_to_be_detached_is_not_proven,
+				       begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(the_last_node_needs_its_proof_too, begin),
 		cmocka_unit_test_setup(nothing_stops_for_a_start_that_must_wait, begin),
