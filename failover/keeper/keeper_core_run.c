@@ -161,16 +161,11 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 
 /* ---- starting ---- */
 
-/* S11: a lost node may have released the lock with leftovers, of which it could not tell the log, or ahead of a dependant.
- * Only a reservation keeps those from the disks. */
+/* S11: the release of a lock proves little of a lost node. It may have leftovers, a dependant that still stops, or a copy
+ * that was started by hand. Only a reservation keeps those from the disks. */
 static unsigned leftovers_need(const struct keeper_core *core)
 {
-	if (core->run.is_unreserved && core->order.is_base)
-		return PROVEN_PROCESSES;
-	for (unsigned i = 1; core->run.is_unreserved && i <= core->count; i++)
-		if (!kind_is_device(keep_kind(core, i)) && keep_kind(core, i) != RESOURCE_SERVICE)
-			return PROVEN_PROCESSES;
-	return 0;
+	return core->run.is_unreserved ? PROVEN_PROCESSES : 0;
 }
 
 static int is_proven(struct keeper_core *core, unsigned item)

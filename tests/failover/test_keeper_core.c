@@ -15,28 +15,18 @@ static void a_wish_waits_for_proof(void **)
 	THEN(tell(COPY_RUNNING, PROVEN_ALL), "start1");
 }
 
-/* S11: at the end of a lease all stop at once, so its dependant may still write after the release. */
-static void a_base_on_a_disk_that_cannot_reserve_waits_for_the_lost_node(void **)
+/* S11: a lost node may have released the lock, and still write. A package without resources may have dependants. */
+static void on_a_disk_that_cannot_reserve_all_waits_for_the_lost_node(void **)
 {
-	for (int is_empty = 0; is_empty < 2; is_empty++) {
-		begin(is_empty ? "" : SERVICE, 1, 0);
-		order.is_base = core.run.is_unreserved = 1;
-		tell(COPY_RUNNING, 0);
-		THEN(LOCK(LOCK_HELD), "");
-		THEN(tell(COPY_RUNNING, PROVEN_ALL), is_empty ? "[running]" : "start1");
-	}
-}
-
-/* S11: a lost node may have released the lock, and left what these have started. */
-static void on_a_disk_that_cannot_reserve_only_a_service_starts_unproven(void **)
-{
-	static const char *const rows[] = { SERVICE, SCRIPT, AGENT, "systemd_unit u\n" };
+	static const char *const rows[] = { "", SERVICE, DISK, SCRIPT, AGENT, "systemd_unit u\n" };
 
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
 		begin(rows[i], 1, 0);
 		core.run.is_unreserved = 1;
 		core.needs[1] = 0;
-		THEN(LOCK(LOCK_HELD), i ? "" : "start1");
+		tell(COPY_RUNNING, 0);
+		THEN(LOCK(LOCK_HELD), "");
+		THEN(tell(COPY_RUNNING, PROVEN_ALL), i ? "start1" : "[running]");
 	}
 }
 
@@ -570,8 +560,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_wish_waits_for_proof),
-		cmocka_unit_test(a_base_on_a_disk_that_cannot_reserve_waits_for_the_lost_node),
-		cmocka_unit_test(on_a_disk_that_cannot_reserve_only_a_service_starts_unproven),
+		cmocka_unit_test(on_a_disk_that_cannot_reserve_all_waits_for_the_lost_node),
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
 		cmocka_unit_test(only_the_first_service_goes_ahead),
 		cmocka_unit_test(a_base_restarts_an_agent_after_its_dependants),
