@@ -363,7 +363,7 @@ static int is_in_place(const struct floating *it, const struct netlink_address *
 {
 	for (unsigned side = 0; side < FLOATING_SIDES; side++)
 		if (it->interfaces[side][0] && if_nametoindex(it->interfaces[side]) == copy->device)
-			return copy->ip.prefix == floating_address_on(it, side).prefix;
+			return copy->ip.prefix == floating_address(it).prefix;
 	return 0;
 }
 

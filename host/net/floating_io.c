@@ -62,12 +62,11 @@ enum floating_side floating_choose(const char *home, const struct floating *it, 
 	return FLOATING_STANDBY;
 }
 
-struct ip floating_address_on(const struct floating *it, enum floating_side side)
+struct ip floating_address(const struct floating *it)
 {
 	struct ip ip = it->ip;
 
-	if (ip.size == IP_V4 || side == FLOATING_STANDBY)
-		ip.prefix = (uint8_t)(8 * ip.size);
+	ip.prefix = (uint8_t)(8 * ip.size);
 	return ip;
 }
 
@@ -115,7 +114,7 @@ int floating_put(const struct floating *it, enum floating_side side, unsigned de
 		 uint32_t lifetime_s, struct err *err)
 {
 	struct netlink_route routes[FLOATING_ROUTES_MAX + 2];
-	const struct ip ip = floating_address_on(it, side);
+	const struct ip ip = floating_address(it);
 	int rc = netlink_address_put(device, &ip, lifetime_s);
 
 	if (!device)
@@ -136,7 +135,7 @@ int floating_remove(const struct floating *it, enum floating_side side, struct e
 {
 	struct netlink_route routes[FLOATING_ROUTES_MAX + 2];
 	const unsigned device = *it->interfaces[side] ? lan_look(it->interfaces[side]).device : 0;
-	const struct ip ip = floating_address_on(it, side);
+	const struct ip ip = floating_address(it);
 	int rc;
 
 	if (!*it->interfaces[side])

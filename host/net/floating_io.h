@@ -43,9 +43,11 @@ struct lan floating_look(const char *home, const char *interface);
 /* The first interface that has a link. If there is none: the primary, without lan->has_link. */
 enum floating_side floating_choose(const char *home, const struct floating *it, struct lan *lan);
 
-/* As the kernel gets it. One of IPv4 stands alone, as /32: the first address of a subnet decides about the route to it,
- * and takes the others with it when it goes. After an ifdown and ifup the floating one would be the first. */
-struct ip floating_address_on(const struct floating *it, enum floating_side side);
+/* As the kernel gets it: alone, as /32 or /128.
+ * IPv4: the first address of a subnet decides about the route to it, and takes the others with it when it goes. After an
+ * ifdown and ifup the floating one would be the first.
+ * IPv6: dnsmasq would advertise the whole prefix with the lifetime of this address. */
+struct ip floating_address(const struct floating *it);
 
 /* Add the address and its routes, or renew them. */
 int floating_put(const struct floating *it, enum floating_side side, unsigned device,

@@ -233,6 +233,16 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	on a ip address del 10.98.0.1/24 dev eth1
 }
 
+@test "an IPv6 address stands alone, and a stop also removes one with the prefix of its subnet" {
+	driver a start fd13:1::61
+	has a fd13:1::61 '::61/128 '
+	nodes signal STOP a clusterd
+	on a sh -ec 'ip address del fd13:1::61/128 dev eth1; ip address add fd13:1::61/64 dev eth1 nodad noprefixroute metric 104104'
+	nodes signal CONT a clusterd
+	driver a stop fd13:1::61
+	lacks a fd13:1::61
+}
+
 @test "a change of the view has the addresses announced again" {
 	is_quiet() { is_mistaken 10.13.1.60 && beats_pass a 3 && ! is_corrected 10.13.1.60; }
 	driver a start 10.13.1.60
