@@ -372,6 +372,12 @@ static void next_find(const json_t *package, char *next, size_t size)
 						   : "see holdfast package log %s",
 		 name);
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if (member_is(copy, "state", "lost"))
+			snprintf(
+				next, size,
+				"it may still run on %s, until the end of that node is proven: see "
+				"holdfast status",
+				member_text(copy, "name"));
 		if (member_is_true(copy, "revoked"))
 			snprintf(next, size,
 				 "it may still run on %s: see holdfast status, and holdfast "
