@@ -426,8 +426,10 @@ enum resource_reach resource_reach(const struct resource *resource)
 		/* A control script that runs whole adds addresses and mounts by itself. */
 		return resource->script.is_legacy ? REACH_BEYOND_DISKS : REACH_DISKS;
 	case RESOURCE_AGENT:
-		return resource->agent.is_disks_only ? REACH_DISKS
-						     : agent_reach(resource->agent.type);
+		/* S5: no ejection ends an address, whatever the file says. */
+		return resource->agent.is_disks_only && !resource_use(resource).address
+			       ? REACH_DISKS
+			       : agent_reach(resource->agent.type);
 	default:
 		return REACH_DISKS;
 	}

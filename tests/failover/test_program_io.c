@@ -72,6 +72,9 @@ static void an_unknown_agent_waits_unless_the_file_vouches(void **)
 	assert_int_equal(needs(AGENT "ocf:/opt/agent"), PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "lsb:billing"), PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "ocf:/opt/agent\nagent_disks_only yes"), 0);
+	assert_int_equal(needs(AGENT "ocf:heartbeat:IPaddr2\nagent_parameter ip 10.0.0.1\n"
+				     "agent_disks_only yes"),
+			 PROVEN_PROCESSES);
 }
 
 int main(void)
