@@ -536,7 +536,7 @@ static json_t *settled_await(struct admin *admin, const json_t *names, const jso
 			return now;
 		if (busy && mono_reached(clock_now(), deadline)) {
 			ADMIN_FAIL(admin, RC_TIMEOUT,
-				   "the cluster goes on with it; see holdfast package plan",
+				   "the cluster goes on with it; see holdfast package list",
 				   "waited in vain for package %s, which is %s",
 				   member_text(busy, "name"), member_text(busy, "state"));
 			json_decref(now);
@@ -771,6 +771,7 @@ int change_maintenance(struct admin *admin, const char *name, int is_on)
 		admin_say(admin, "done", "Package %s is %s.", name,
 			  is_on ? "in maintenance: nothing restarts or moves it unasked. Stop what "
 				  "you start by hand before you end that"
-				: "out of maintenance");
+				: "out of maintenance. What has ended starts again; see holdfast "
+				  "package list");
 	return 0;
 }

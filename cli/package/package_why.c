@@ -106,8 +106,8 @@ static void links_show(struct admin *admin, const char *name, const json_t *node
 
 		if (ip[0])
 			admin_say(admin, "warning",
-				  "warning: the address %s has no link on %s, so %s cannot start "
-				  "there",
+				  "warning: the address %s has no link on %s, so no client can "
+				  "reach %s there",
 				  ip, node, name);
 	}
 }

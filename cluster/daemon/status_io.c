@@ -256,7 +256,8 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 			"%s waits for %s, and cannot read the packets that come from there", name,
 			clusterd_list(daemon, awaited & daemon->node.garbled, &list));
 	else if (awaited & silent & daemon->node.on_disk)
-		err_set(why, RC_STATE, "mend the network between them",
+		err_set(why, RC_STATE,
+			"if it is halted, run cmrunnode there; else mend the network between them",
 			"%s waits for %s, which writes to the lock disk and does not answer", name,
 			clusterd_list(daemon, awaited & silent & daemon->node.on_disk, &list));
 	else if (awaited)
