@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/storage.h"
 #include "failover/mount_options_wire.h"
 #include "host/clock.h"
 
@@ -65,6 +66,17 @@ int fsck_run(const struct resource *resource, const char *source, struct err *er
 	/* These check themselves when they are mounted. */
 	if (resource->fs.type && options_have("xfs btrfs gfs2 ocfs2", resource->fs.type))
 		return 0;
+	/* e2fsck 1.47.0 destroys files when it replays fast commits. The kernel does not. */
+	status = superblock_has_fast_commits(source);
+	if (status < 0)
+		return err_set(err, RC_UNREACHABLE, "check the device",
+			       "%.200s: its superblock cannot be read: %s", resource->name,
+			       strerror(-status));
+	if (status) {
+		keeper_say("%.200s: gets no fsck, for the kernel must replay its fast commits",
+			   resource->name);
+		return 0;
+	}
 	type_add(&command, resource);
 	options_add(&command, resource->fs.fsck_options);
 	if (!answers_questions(&command))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * superblock_io.c - does a file system write to more devices than the one that names it? See storage.h.
+ * superblock_io.c - what a start must know of a file system: its other devices, and its journal. See storage.h.
  *
  * It is asked during a takeover, so the superblock is read here, and not by a program.
  */
@@ -16,9 +16,12 @@
 enum {
 	EXT_MAGIC_AT = 1024 + 0x38,
 	EXT_COMPAT_AT = 1024 + 0x5c,
+	EXT_INCOMPAT_AT = 1024 + 0x60,
 	EXT_JOURNAL_INODE_AT = 1024 + 0xe0,
 	EXT_MAGIC = 0xef53,
 	EXT_HAS_JOURNAL = 4,
+	EXT_FAST_COMMIT = 0x400,
+	EXT_NEEDS_RECOVERY = 4, /* among the incompatible features */
 	BTRFS_MAGIC_AT = 0x10040,
 	BTRFS_DEVICES_AT = 0x10088,
 	BTRFS_DEVICE_ID_AT = 0x100c9, /* 0 on the target of a replace */
@@ -52,6 +55,20 @@ int superblock_names_more(const char *path)
 			   field_read(fd, BTRFS_DEVICES_AT, 8, &error) > 1;
 	close(fd);
 	return error ? -error : has_more;
+}
+
+int superblock_has_fast_commits(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int has, error = 0;
+
+	if (fd < 0)
+		return -errno;
+	has = field_read(fd, EXT_MAGIC_AT, 2, &error) == EXT_MAGIC &&
+	      field_read(fd, EXT_COMPAT_AT, 4, &error) & EXT_FAST_COMMIT &&
+	      field_read(fd, EXT_INCOMPAT_AT, 4, &error) & EXT_NEEDS_RECOVERY;
+	close(fd);
+	return error ? -error : has;
 }
 
 enum btrfs_role superblock_btrfs_role(const char *path)

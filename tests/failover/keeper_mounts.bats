@@ -314,6 +314,31 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	exec {first}<&- {second}<&-
 }
 
+@test "fast commits of an ext4 survive a crash, and the start after that checks it" {
+	local device held
+	mkfs.ext4 -q -b 4096 -O fast_commit "$T/disk" 100M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	inside mount --mkdir "$device" "/run/$P"
+	# The last call is EXT4_IOC_SHUTDOWN without a flush.
+	inside python3 -c 'import fcntl, os, struct, sys
+os.chdir(sys.argv[1])
+for i in range(100):
+    fd = os.open(f"f{i % 4}", os.O_WRONLY | os.O_CREAT | os.O_APPEND); os.write(fd, b"A" * 5000); os.fsync(fd)
+fcntl.ioctl(fd, 0x8004587d, struct.pack("I", 2))' "/run/$P"
+	inside umount "/run/$P"
+	start "fs_name $device" "fs_directory /run/$P" 'fs_fsck_opt -p'
+	await '@(running|halted)*'
+	[ "$(inside cat "/run/$P/"f{0,1,2,3} | tr -cd A | wc -c)" = 500000 ]
+	halt
+	script fsck
+	PATH=$T:$PATH start "fs_name $device" "fs_directory /run/$P"
+	await 'running*'
+	exec {held}<&-
+	trace_is "fsck -T -a $device"
+}
+
 @test "a device that is protected against writes is mounted without fsck" {
 	local device held
 	mkfs.ext4 -q "$T/disk" 4M
