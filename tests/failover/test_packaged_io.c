@@ -254,6 +254,18 @@ static void proofs_come_only_from_a_log_with_quorum_that_has_the_copy(void **)
 	copy->state = COPY_HALTED;
 }
 
+/* S5: it has begun and ended between two orders. */
+static void a_keeper_hears_of_a_maintenance_that_is_over(void **)
+{
+	struct copy *copy = &packaged.world.states[0].copies[1];
+
+	copy_runs();
+	*copy = (struct copy){ .state = COPY_RUNNING, .is_untold = 1 };
+	settle_with(1, 1);
+	*copy = (struct copy){ 0 };
+	assert_true(db->order.is_maintained);
+}
+
 /* S11 */
 static void a_package_that_cannot_be_read_has_not_been_removed(void **)
 {
@@ -462,7 +474,6 @@ static void nothing_goes_up_on_a_lease_that_has_run_out(void **)
 	assert_int_equal(ways_up(), 0);
 }
 
-/* S5: the keeper may have its lock before a second order comes. */
 static void the_first_order_tells_that_the_package_is_a_base(void **)
 {
 	static const char text[] = "package_name web\nnode_name a\ndependency_name d\n"
@@ -1065,6 +1076,7 @@ int main(void)
 		cmocka_unit_test(a_write_that_another_has_overtaken_is_not_acted_on),
 		cmocka_unit_test(only_the_report_that_the_log_has_taken_is_forgotten),
 		cmocka_unit_test(proofs_come_only_from_a_log_with_quorum_that_has_the_copy),
+		cmocka_unit_test(a_keeper_hears_of_a_maintenance_that_is_over),
 		cmocka_unit_test(a_package_that_cannot_be_read_has_not_been_removed),
 		cmocka_unit_test(no_start_takes_the_files_of_a_copy_that_has_not_halted),
 		cmocka_unit_test(the_files_of_a_start_that_has_begun_are_not_forgotten),
