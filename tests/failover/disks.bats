@@ -110,6 +110,7 @@ why_says() { [[ $(on b holdfast package why "$1") == *"$2"* ]]; }
 awaits_lock_run() {
 	cluster 2 --packages --shared db --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	drain_set "$1"
+	logged a "lockd: active, incarnation 2"
 	on a holdfast lock run --wait 60 db -- sh -c "touch $PWD/held; until [ -e $PWD/go ]; do sleep 0.1; done" 3>&- &
 	eventually test -e held
 	printf '%s\n' 'package_name db' 'node_name b' 'fs_name /dev/shared/db' 'fs_directory /run/db' "script_log_file $PWD/db.log" >db.conf
