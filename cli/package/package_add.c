@@ -227,6 +227,27 @@ static int settings_check(struct admin *admin)
 	return 0;
 }
 
+/* In options=noatime,ro the mount would lose "ro". */
+static int agents_check(struct admin *admin)
+{
+	for (unsigned i = 0; i < agents.count; i++) {
+		char words[WORD_BYTES], *rest = words;
+
+		snprintf(words, sizeof words, "%s", agents.items[i]);
+		for (strsep(&rest, ","); rest;) {
+			const char *word = word_take(&rest);
+
+			if (!strchr(word, '='))
+				return ADMIN_FAIL(
+					admin, RC_CONFIG,
+					"write NAME=VALUE; a comma in a value needs a backslash: "
+					"--agent 'TYPE,options=one\\,two'",
+					"--agent %s: \"%s\" has no value", words, word);
+		}
+	}
+	return 0;
+}
+
 static int line_read(struct admin *admin)
 {
 	char *text = NULL;
@@ -234,7 +255,7 @@ static int line_read(struct admin *admin)
 	FILE *out;
 	int rc;
 
-	if (settings_check(admin))
+	if (settings_check(admin) || agents_check(admin))
 		return admin->err.rc;
 	out = open_memstream(&text, &size);
 	if (out)

@@ -65,6 +65,11 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	[[ $output != *'exit status'* ]]
 }
 
+@test "the rest of an agent's value behind a comma is not dropped" {
+	says 2 '--agent ocf:heartbeat:Dummy: "ro" has no value' package add two --agent ocf:heartbeat:Dummy,fake=noatime,ro
+	package add two --preview --agent 'ocf:heartbeat:Dummy,fake=noatime\,ro,state='
+}
+
 @test "S5: one line waives no proof for an agent that it may not mean" {
 	run ! package add two --agent ocf:heartbeat:Dummy --set agent_disks_only=yes --agent ocf:heartbeat:IPaddr2,ip=10.13.2.78
 	[[ $output == *'which of the agents'* ]]
