@@ -316,9 +316,10 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 	if (top_check(&taken, stack, count, err))
 		return err->rc;
 	if (!stack[count - 1].is_writable && !options_are_read_only(options))
-		return err_set(err, RC_STATE,
-			       "see dmesg; if that is meant, give fs_mount_opt \"-o ro\"",
-			       "%s: is read-only", directory);
+		return err_set(
+			err, RC_STATE,
+			"see dmesg; if it is meant to be read-only, give fs_mount_opt \"-o ro\"",
+			"%s: is read-only, or has failed", directory);
 	/* The cache has answered all that, even if the disk hangs. */
 	if (!taken.number[0])
 		return 0;
