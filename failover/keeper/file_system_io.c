@@ -550,6 +550,18 @@ const struct resource_driver file_system_driver = {
 
 /* ---- the agent Filesystem ---- */
 
+/* The agent spares an ext4 its fsck, if it is told the type. */
+static int agent_journal_replay(const struct resource *resource, const char *source,
+				const char *number, struct err *err)
+{
+	const char *type = package_agent_setting(resource, "Filesystem", "fstype");
+	const char *wish = package_agent_setting(resource, "Filesystem", "run_fsck") ?: "";
+	const int runs_fsck = strcmp(wish, "force") == 0 ||
+			      (strcmp(wish, "no") != 0 && strcmp(type ?: "", "ext4") != 0);
+
+	return runs_fsck && !device_is_read_only(number) ? journal_replay(type, source, err) : 0;
+}
+
 int file_system_agent_take(const struct keeper *keeper, const struct resource *resource,
 			   struct err *err)
 {
@@ -590,7 +602,8 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 			       "%s: something is mounted there already", directory);
 	if ((!count && nesting_check(keeper, point, err)) ||
 	    bound_check(keeper, device, options, err) ||
-	    (is_device && device_prepare(keeper, resource, device, source, err)))
+	    (is_device && device_prepare(keeper, resource, device, source, err)) ||
+	    (is_device && !count && agent_journal_replay(resource, source, number, err)))
 		return err->rc;
 	folder = trust_folder_open(point, 0, NULL, err);
 	if (folder < 0)

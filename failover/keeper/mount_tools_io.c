@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * mount_tools_io.c - the command lines of fsck, mount and umount; see mount_tools_io.h.
+ * mount_tools_io.c - the command lines of fsck, mount and umount, and the replay of a journal; see mount_tools_io.h.
  */
 #include "failover/keeper/mount_tools_io.h"
 
+#include <errno.h>
 #include <string.h>
+#include <sys/mount.h>
+#include <unistd.h>
 
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
@@ -49,13 +52,46 @@ static void type_add(struct command *command, const struct resource *resource)
 	word_add(command, resource->fs.type);
 }
 
-/* Else e2fsck demands a terminal. */
-static int answers_questions(const struct command *command)
+static int has_flag(const struct command *command, const char *letters)
 {
 	for (size_t i = 0; i < command->count; i++)
-		if (command->argv[i][0] == '-' && strpbrk(command->argv[i], "apyn"))
+		if (command->argv[i][0] == '-' && strpbrk(command->argv[i], letters))
 			return 1;
 	return 0;
+}
+
+int journal_replay_here(const char *source, struct err *err)
+{
+	const int fd = fsopen("ext4", FSOPEN_CLOEXEC);
+	int rc = 0;
+
+	if (fd < 0 || fsconfig(fd, FSCONFIG_SET_STRING, "source", source, 0) ||
+	    fsconfig(fd, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
+		rc = err_set(err, RC_STATE, "see dmesg",
+			     "%.200s: the kernel cannot replay its journal: %s", source,
+			     strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return rc;
+}
+
+/* A program does it, so that it waits for the lease and ends with the package, as fsck does. */
+int journal_replay(const char *type, const char *source, struct err *err)
+{
+	const char *const argv[] = { "/proc/self/exe", "--replay", source, NULL };
+	const struct launch launch = { .name = "the replay", .argv = argv, .is_quoted = 1 };
+	const int may_be_ext = !type || !*type || strstr(type, "ext") || strstr(type, "auto");
+	const int journal = may_be_ext ? superblock_journal(source) : JOURNAL_CLEAN;
+
+	if (journal < 0)
+		return err_set(err, RC_UNREACHABLE, "check the device",
+			       "%.200s: its superblock cannot be read: %s", source,
+			       strerror(-journal));
+	if (journal == JOURNAL_CLEAN)
+		return 0;
+	keeper_say("%.200s: the kernel replays its journal", source);
+	/* Only fsck finds an external journal whose device has another number here. */
+	return launch_run(&launch, err) && journal == JOURNAL_FAST ? err->rc : 0;
 }
 
 int fsck_run(const struct resource *resource, const char *source, struct err *err)
@@ -66,20 +102,13 @@ int fsck_run(const struct resource *resource, const char *source, struct err *er
 	/* These check themselves when they are mounted. */
 	if (resource->fs.type && options_have("xfs btrfs gfs2 ocfs2", resource->fs.type))
 		return 0;
-	/* e2fsck 1.47.0 destroys files when it replays fast commits. The kernel does not. */
-	status = superblock_has_fast_commits(source);
-	if (status < 0)
-		return err_set(err, RC_UNREACHABLE, "check the device",
-			       "%.200s: its superblock cannot be read: %s", resource->name,
-			       strerror(-status));
-	if (status) {
-		keeper_say("%.200s: gets no fsck, for the kernel must replay its fast commits",
-			   resource->name);
-		return 0;
-	}
 	type_add(&command, resource);
 	options_add(&command, resource->fs.fsck_options);
-	if (!answers_questions(&command))
+	/* With these fsck changes nothing. */
+	if (!has_flag(&command, "nN") && journal_replay(resource->fs.type, source, err))
+		return err->rc;
+	/* Else e2fsck demands a terminal. */
+	if (!has_flag(&command, "apyn"))
 		word_add(&command, "-a");
 	word_add(&command, source);
 	call_try_begins();

@@ -2,7 +2,7 @@
  *
  * mount_tools_io.h - runs fsck, mount and umount with the options of a resource `fs_name`.
  *
- * Callers: file_system_io.c, and agent_io.c for bind mounts. Each call waits for its tool, and returns 0 or an rc with *err.
+ * Callers: file_system_io.c, keeper.c, and agent_io.c for bind mounts. Each call waits for its tool, and returns 0 or an rc with *err.
  */
 #ifndef HOLDFAST_MOUNT_TOOLS_IO_H
 #define HOLDFAST_MOUNT_TOOLS_IO_H
@@ -11,6 +11,13 @@
 #include "host/mount_point.h"
 
 enum { MOUNT_AGAIN_MS = 1000 }; /* between the tries of fs_mount_retry_count */
+
+/* Before any fsck: let the kernel replay the journal of an ext3 or ext4 that has crashed. `type` may be NULL.
+ * e2fsck 1.47.0 destroys files when it replays fast commits. A superblock need not show that the journal has some. */
+int journal_replay(const char *type, const char *source, struct err *err);
+
+/* Its work, for holdfast-keeper --replay: mount that file system nowhere, and unmount it. */
+int journal_replay_here(const char *source, struct err *err);
 
 /* Errors that fsck has corrected are none. */
 int fsck_run(const struct resource *resource, const char *source, struct err *err);

@@ -56,8 +56,9 @@ int storage_whole_check(const struct keeper *keeper, const char *path, const cha
 /* Has the file system on this device others too? 0, 1 or -errno (superblock_io.c). */
 int superblock_names_more(const char *path);
 
-/* Is it an ext4 with the feature fast_commit whose journal has yet to be replayed? 0, 1 or -errno. */
-int superblock_has_fast_commits(const char *path);
+/* Of an ext3 or ext4; any other counts as clean. FAST: dirty, and with the feature fast_commit. Or it returns -errno. */
+enum { JOURNAL_CLEAN, JOURNAL_DIRTY, JOURNAL_FAST };
+int superblock_journal(const char *path);
 
 /* BTRFS_NONE also if it cannot be read. The target of an unfinished replace is not counted among the devices of its btrfs. */
 enum btrfs_role { BTRFS_NONE, BTRFS_MEMBER, BTRFS_TARGET };

@@ -57,18 +57,20 @@ int superblock_names_more(const char *path)
 	return error ? -error : has_more;
 }
 
-int superblock_has_fast_commits(const char *path)
+int superblock_journal(const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
-	int has, error = 0;
+	int journal = JOURNAL_CLEAN, error = 0;
 
 	if (fd < 0)
 		return -errno;
-	has = field_read(fd, EXT_MAGIC_AT, 2, &error) == EXT_MAGIC &&
-	      field_read(fd, EXT_COMPAT_AT, 4, &error) & EXT_FAST_COMMIT &&
-	      field_read(fd, EXT_INCOMPAT_AT, 4, &error) & EXT_NEEDS_RECOVERY;
+	if (field_read(fd, EXT_MAGIC_AT, 2, &error) == EXT_MAGIC &&
+	    field_read(fd, EXT_INCOMPAT_AT, 4, &error) & EXT_NEEDS_RECOVERY)
+		journal = field_read(fd, EXT_COMPAT_AT, 4, &error) & EXT_FAST_COMMIT
+				  ? JOURNAL_FAST
+				  : JOURNAL_DIRTY;
 	close(fd);
-	return error ? -error : has;
+	return error ? -error : journal;
 }
 
 enum btrfs_role superblock_btrfs_role(const char *path)

@@ -314,8 +314,8 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	exec {first}<&- {second}<&-
 }
 
-@test "fast commits of an ext4 survive a crash, and the start after that checks it" {
-	local device held
+# crash_make: $device is an ext4 that has 500,000 bytes in its fast commits. It lasts while $held is open.
+crash_make() {
 	mkfs.ext4 -q -b 4096 -O fast_commit "$T/disk" 100M
 	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
 	exec {held}<"$device"
@@ -328,15 +328,51 @@ for i in range(100):
     fd = os.open(f"f{i % 4}", os.O_WRONLY | os.O_CREAT | os.O_APPEND); os.write(fd, b"A" * 5000); os.fsync(fd)
 fcntl.ioctl(fd, 0x8004587d, struct.pack("I", 2))' "/run/$P"
 	inside umount "/run/$P"
-	start "fs_name $device" "fs_directory /run/$P" 'fs_fsck_opt -p'
+}
+
+# crash_is_survived LINE...
+crash_is_survived() {
+	start "$@"
 	await '@(running|halted)*'
+	exec {held}<&-
 	[ "$(inside cat "/run/$P/"f{0,1,2,3} | tr -cd A | wc -c)" = 500000 ]
-	halt
-	script fsck
-	PATH=$T:$PATH start "fs_name $device" "fs_directory /run/$P"
+	logged ': clean, '
+}
+
+@test "fast commits of an ext4 survive the fsck after a crash" {
+	crash_make
+	crash_is_survived "fs_name $device" "fs_directory /run/$P"
+}
+
+@test "fast commits survive though the superblock has lost their feature" {
+	crash_make
+	debugfs -n -w -R 'feature -fast_commit' "$device" | grep features: | grep -v fast_commit
+	crash_is_survived "fs_name $device" "fs_directory /run/$P" 'fs_type ext4'
+}
+
+@test "fast commits survive the fsck of the agent Filesystem" {
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	crash_make
+	crash_is_survived 'agent_name x' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device $device" \
+		"agent_parameter directory /run/$P" 'agent_parameter fstype ext4' 'agent_parameter run_fsck force'
+}
+
+@test "fast commits stay in the journal if neither fsck nor mount may write" {
+	crash_make
+	start "fs_name $device" "fs_directory /run/$P" 'fs_fsck_opt -N' 'fs_mount_opt ro,noload'
 	await 'running*'
 	exec {held}<&-
-	trace_is "fsck -T -a $device"
+	dumpe2fs -h "$device" | grep needs_recovery
+}
+
+@test "fast commits that the kernel cannot replay get no fsck" {
+	crash_make
+	debugfs -n -w -R 'feature FEATURE_I30' "$device"
+	script fsck
+	PATH=$T:$PATH start "fs_name $device" "fs_directory /run/$P" 'fs_type ext4'
+	await 'halted start here none ended*the kernel cannot replay its journal*'
+	exec {held}<&-
+	[ ! -e "$T/trace" ]
 }
 
 @test "a device that is protected against writes is mounted without fsck" {
