@@ -89,8 +89,10 @@ int journal_replay(const char *type, const char *source, struct err *err)
 			       strerror(-journal));
 	if (journal == JOURNAL_CLEAN)
 		return 0;
+	/* The kernel takes an external journal by the device number that it had on the last node. fsck finds it by its UUID. */
+	if (journal == JOURNAL_DIRTY && superblock_names_more(source) > 0)
+		return 0;
 	keeper_say("%.200s: the kernel replays its journal", source);
-	/* Only fsck finds an external journal whose device has another number here. */
 	return launch_run(&launch, err) && journal == JOURNAL_FAST ? err->rc : 0;
 }
 
