@@ -27,9 +27,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "base/text.h"
 #include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/storage.h"
+#include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/cluster_memory.h"
 #include "host/confine.h"
@@ -128,6 +130,33 @@ static int resource_validate(const struct resource *resource)
 	return status != 0;
 }
 
+/* A log is trimmed into PATH.1, so both files are overwritten. */
+static int log_would_overwrite(const char *log, const char *path)
+{
+	char real[PATH_MAX];
+	const size_t length = strlen(log);
+
+	return path && realpath(path, real) && strncmp(real, log, length) == 0 &&
+	       (!real[length] || strcmp(real + length, ".1") == 0);
+}
+
+/* Is that a disk of the cluster, or may it be another file of Holdfast's? */
+static int log_is_taken(const char *log)
+{
+	char state[PATH_MAX], real[PATH_MAX];
+	const char *const folders[] = { PACKAGE_FORBIDDEN_FOLDERS, cluster_file_path(state, "") };
+	const int is_named_log = strcmp(strrchr(log, '.') ?: "", ".log") == 0;
+	int is_taken = 0;
+
+	for (size_t f = 0; f < sizeof folders / sizeof *folders && !is_named_log; f++)
+		is_taken |= path_is_below(log, realpath(folders[f], real) ?: folders[f]);
+	for (unsigned d = 0; d < file.conf.disks_count; d++)
+		is_taken |= log_would_overwrite(log, file.conf.nodes[file.self].disks[d]);
+	for (unsigned g = 0; g < file.conf.guards_count; g++)
+		is_taken |= log_would_overwrite(log, file.conf.guards[g].url);
+	return is_taken;
+}
+
 /* What is missing is made at the start. */
 static int log_validate(struct err *err)
 {
@@ -141,6 +170,11 @@ static int log_validate(struct err *err)
 	if (package.log_file && strcmp(real, package.log_file) != 0)
 		return err_set(err, RC_CONFIG, "give that path", "script_log_file: leads to %.200s",
 			       real);
+	if (package.log_file && log_is_taken(real))
+		return err_set(
+			err, RC_CONFIG, "name a file that ends in .log, as in /var/log",
+			"script_log_file: %.200s would overwrite a disk or a file of Holdfast",
+			real);
 	return 0;
 }
 

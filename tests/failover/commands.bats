@@ -65,6 +65,14 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	[[ $output != *'exit status'* ]]
 }
 
+@test "no log overwrites the lock disk, or a file of Holdfast" {
+	for file in "$NODES/lock.disk" /var/lib/holdfast/member /etc/holdfast/holdfast.conf; do
+		run ! package add two --preview --set "script_log_file=$file" -- sleep 900
+		[[ $output == *'would overwrite'* ]]
+	done
+	package add two --preview --set script_log_file=/etc/holdfast/two.log -- sleep 900
+}
+
 @test "the rest of an agent's value behind a comma is not dropped" {
 	says 2 '--agent ocf:heartbeat:Dummy: "ro" has no value' package add two --agent ocf:heartbeat:Dummy,fake=noatime,ro
 	package add two --preview --agent 'ocf:heartbeat:Dummy,fake=noatime\,ro,state='
