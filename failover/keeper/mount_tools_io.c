@@ -65,7 +65,9 @@ int journal_replay_here(const char *source, struct err *err)
 	const int fd = fsopen("ext4", FSOPEN_CLOEXEC);
 	int rc = 0;
 
+	/* The superblock may say "panic", though the package's own options do not. */
 	if (fd < 0 || fsconfig(fd, FSCONFIG_SET_STRING, "source", source, 0) ||
+	    fsconfig(fd, FSCONFIG_SET_STRING, "errors", "remount-ro", 0) ||
 	    fsconfig(fd, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
 		rc = err_set(err, RC_STATE, "see dmesg",
 			     "%.200s: the kernel cannot replay its journal: %s", source,
@@ -96,6 +98,18 @@ int journal_replay(const char *type, const char *source, struct err *err)
 	return launch_run(&launch, err) && journal == JOURNAL_FAST ? err->rc : 0;
 }
 
+/* fsck passes on what follows "--", and would then have no device. */
+static void device_add(struct command *command, const char *source)
+{
+	size_t at = 0;
+
+	while (at < command->count && strcmp(command->argv[at], "--") != 0)
+		at++;
+	memmove(&command->argv[at + 1], &command->argv[at],
+		(command->count++ - at) * sizeof *command->argv);
+	command->argv[at] = source;
+}
+
 int fsck_run(const struct resource *resource, const char *source, struct err *err)
 {
 	struct command command = { .argv = { "fsck", "-T" }, .count = 2 };
@@ -112,7 +126,7 @@ int fsck_run(const struct resource *resource, const char *source, struct err *er
 	/* Else e2fsck demands a terminal. */
 	if (!has_flag(&command, "apyn"))
 		word_add(&command, "-a");
-	word_add(&command, source);
+	device_add(&command, source);
 	call_try_begins();
 	status = keeper_run(command.argv, NULL, 0, err);
 	if (status > FSCK_CORRECTED)

@@ -344,6 +344,11 @@ crash_is_survived() {
 	crash_is_survived "fs_name $device" "fs_directory /run/$P"
 }
 
+@test "fsck gets its device though its options have --" {
+	crash_make
+	crash_is_survived "fs_name $device" "fs_directory /run/$P" 'fs_fsck_opt "-- -p"'
+}
+
 @test "fast commits survive though the superblock has lost their feature" {
 	crash_make
 	debugfs -n -w -R 'feature -fast_commit' "$device" | grep features: | grep -v fast_commit
