@@ -602,8 +602,11 @@ static void an_attaching_copy_that_was_declared_ended_stops(void **)
 {
 	copy->state = COPY_HALTED;
 	fact->is_unleased = 1;
-	assert_int_equal(report(COPY_STARTING), TURN_STOP);
-	assert_int_equal(copy->state, COPY_HALTING);
+	/* Its first order may be lost. */
+	for (int turn_count = 0; turn_count < 2; turn_count++) {
+		assert_int_equal(report(COPY_STARTING), TURN_STOP);
+		assert_int_equal(copy->state, COPY_HALTING);
+	}
 }
 
 static void a_failure_without_its_base_neither_counts_nor_resets(void **state)
