@@ -133,11 +133,15 @@ static int resource_validate(const struct resource *resource)
 /* A log is trimmed into PATH.1, so both files are overwritten. */
 static int log_would_overwrite(const char *log, const char *path)
 {
-	char real[PATH_MAX];
-	const size_t length = strlen(log);
+	char older[PATH_MAX + 2];
+	const char *const both[] = { log, older };
+	struct stat disk, it;
 
-	return path && realpath(path, real) && strncmp(real, log, length) == 0 &&
-	       (!real[length] || strcmp(real + length, ".1") == 0);
+	snprintf(older, sizeof older, "%s.1", log);
+	for (size_t i = 0; i < 2 && path && stat(path, &disk) == 0; i++)
+		if (stat(both[i], &it) == 0 && it.st_dev == disk.st_dev && it.st_ino == disk.st_ino)
+			return 1;
+	return 0;
 }
 
 /* Is that a disk of the cluster, or may it be another file of Holdfast's? */

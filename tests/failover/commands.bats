@@ -66,10 +66,12 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 }
 
 @test "no log overwrites the lock disk, or a file of Holdfast" {
-	for file in "$NODES/lock.disk" /var/lib/holdfast/member /etc/holdfast/holdfast.conf; do
+	on a mount --mkdir --bind "$NODES" /run/again
+	for file in "$NODES/lock.disk" /run/again/lock.disk /var/lib/holdfast/member /etc/holdfast/holdfast.conf; do
 		run ! package add two --preview --set "script_log_file=$file" -- sleep 900
 		[[ $output == *'would overwrite'* ]]
 	done
+	on a umount /run/again
 	package add two --preview --set script_log_file=/etc/holdfast/two.log -- sleep 900
 }
 
