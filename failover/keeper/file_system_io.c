@@ -550,16 +550,17 @@ const struct resource_driver file_system_driver = {
 
 /* ---- the agent Filesystem ---- */
 
-/* The agent spares an ext4 its fsck, if it is told the type. */
+/* The agent spares an ext3 or ext4 its fsck, if it is told the type. */
 static int agent_journal_replay(const struct resource *resource, const char *source,
 				const char *number, struct err *err)
 {
 	const char *type = package_agent_setting(resource, "Filesystem", "fstype");
 	const char *wish = package_agent_setting(resource, "Filesystem", "run_fsck") ?: "";
 	const int runs_fsck = strcmp(wish, "force") == 0 ||
-			      (strcmp(wish, "no") != 0 && strcmp(type ?: "", "ext4") != 0);
+			      (strcmp(wish, "no") != 0 &&
+			       !(type && options_have("ext3 ext4 ext4dev", type)));
 
-	return runs_fsck && !device_is_read_only(number) ? journal_replay(type, source, err) : 0;
+	return runs_fsck && !device_is_read_only(number) ? journal_replay(source, err) : 0;
 }
 
 int file_system_agent_take(const struct keeper *keeper, const struct resource *resource,

@@ -52,12 +52,30 @@ static void type_add(struct command *command, const struct resource *resource)
 	word_add(command, resource->fs.type);
 }
 
-static int has_flag(const struct command *command, const char *letters)
+/* Else e2fsck demands a terminal. */
+static int answers_questions(const struct command *command)
 {
 	for (size_t i = 0; i < command->count; i++)
-		if (command->argv[i][0] == '-' && strpbrk(command->argv[i], letters))
+		if (command->argv[i][0] == '-' && strpbrk(command->argv[i], "apyn"))
 			return 1;
 	return 0;
+}
+
+/* Returns the count of words if it is not among them. */
+static size_t word_find(const struct command *command, const char *word)
+{
+	size_t at = 0;
+
+	while (at < command->count && strcmp(command->argv[at], word) != 0)
+		at++;
+	return at;
+}
+
+/* In doubt it does. */
+static int fsck_writes(const struct command *command)
+{
+	return word_find(command, "-n") == command->count &&
+	       word_find(command, "-N") == command->count;
 }
 
 int journal_replay_here(const char *source, struct err *err)
@@ -78,12 +96,11 @@ int journal_replay_here(const char *source, struct err *err)
 }
 
 /* A program does it, so that it waits for the lease and ends with the package, as fsck does. */
-int journal_replay(const char *type, const char *source, struct err *err)
+int journal_replay(const char *source, struct err *err)
 {
 	const char *const argv[] = { "/proc/self/exe", "--replay", source, NULL };
 	const struct launch launch = { .name = "the replay", .argv = argv, .is_quoted = 1 };
-	const int may_be_ext = !type || !*type || strstr(type, "ext") || strstr(type, "auto");
-	const int journal = may_be_ext ? superblock_journal(source) : JOURNAL_CLEAN;
+	const int journal = superblock_journal(source);
 
 	if (journal < 0)
 		return err_set(err, RC_UNREACHABLE, "check the device",
@@ -101,10 +118,8 @@ int journal_replay(const char *type, const char *source, struct err *err)
 /* fsck passes on what follows "--", and would then have no device. */
 static void device_add(struct command *command, const char *source)
 {
-	size_t at = 0;
+	const size_t at = word_find(command, "--");
 
-	while (at < command->count && strcmp(command->argv[at], "--") != 0)
-		at++;
 	memmove(&command->argv[at + 1], &command->argv[at],
 		(command->count++ - at) * sizeof *command->argv);
 	command->argv[at] = source;
@@ -120,11 +135,9 @@ int fsck_run(const struct resource *resource, const char *source, struct err *er
 		return 0;
 	type_add(&command, resource);
 	options_add(&command, resource->fs.fsck_options);
-	/* With these fsck changes nothing. */
-	if (!has_flag(&command, "nN") && journal_replay(resource->fs.type, source, err))
+	if (fsck_writes(&command) && journal_replay(source, err))
 		return err->rc;
-	/* Else e2fsck demands a terminal. */
-	if (!has_flag(&command, "apyn"))
+	if (!answers_questions(&command))
 		word_add(&command, "-a");
 	device_add(&command, source);
 	call_try_begins();

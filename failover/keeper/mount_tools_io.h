@@ -12,9 +12,9 @@
 
 enum { MOUNT_AGAIN_MS = 1000 }; /* between the tries of fs_mount_retry_count */
 
-/* Before any fsck: let the kernel replay the journal of an ext3 or ext4 that has crashed. `type` may be NULL.
+/* Before any fsck: let the kernel replay the journal of an ext3 or ext4 that has crashed. The disk tells the type, as it does to fsck.
  * e2fsck 1.47.0 destroys files when it replays fast commits. A superblock need not show that the journal has some. */
-int journal_replay(const char *type, const char *source, struct err *err);
+int journal_replay(const char *source, struct err *err);
 
 /* Its work, for holdfast-keeper --replay: mount that file system nowhere, and unmount it. */
 int journal_replay_here(const char *source, struct err *err);

@@ -344,9 +344,16 @@ crash_is_survived() {
 	crash_is_survived "fs_name $device" "fs_directory /run/$P"
 }
 
-@test "fsck gets its device though its options have --" {
+@test "fast commits survive options of fsck that have -- and an n" {
 	crash_make
-	crash_is_survived "fs_name $device" "fs_directory /run/$P" 'fs_fsck_opt "-- -p"'
+	crash_is_survived "fs_name $device" "fs_directory /run/$P" 'fs_fsck_opt "-- -p -Enodiscard"'
+}
+
+@test "fast commits survive a mistyped fs_type" {
+	crash_make
+	start "fs_name $device" "fs_directory /run/$P" 'fs_type etx4'
+	await 'halted start here none ended*'
+	crash_is_survived "fs_name $device" "fs_directory /run/$P" 'fs_type auto'
 }
 
 @test "fast commits survive though the superblock has lost their feature" {
@@ -360,6 +367,13 @@ crash_is_survived() {
 	crash_make
 	crash_is_survived 'agent_name x' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device $device" \
 		"agent_parameter directory /run/$P" 'agent_parameter fstype ext4' 'agent_parameter run_fsck force'
+}
+
+@test "fast commits survive the agent Filesystem without a type" {
+	script Filesystem 'case $1 in start) fsck -p $OCF_RESKEY_device; mount $OCF_RESKEY_device $OCF_RESKEY_directory ;;' \
+		'stop) umount $OCF_RESKEY_directory || true ;; monitor) mountpoint -q $OCF_RESKEY_directory || exit 7 ;; esac'
+	crash_make
+	crash_is_survived 'agent_name x' "agent_type ocf:$T/Filesystem" "agent_parameter device $device" "agent_parameter directory /run/$P"
 }
 
 @test "fast commits stay in the journal if neither fsck nor mount may write" {
