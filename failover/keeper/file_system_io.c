@@ -550,17 +550,20 @@ const struct resource_driver file_system_driver = {
 
 /* ---- the agent Filesystem ---- */
 
-/* The agent spares an ext3 or ext4 its fsck, if it is told the type. */
-static int agent_journal_replay(const struct resource *resource, const char *source,
-				const char *number, struct err *err)
+/* Only where the agent would run fsck. In a package with many copies it refuses an ext4, which another node may have mounted. */
+static int agent_journal_replay(const struct keeper *keeper, const struct resource *resource,
+				const char *source, const char *number, struct err *err)
 {
+	static const char spared[] = "ext3 ext4 ext4dev xfs jfs vfat fat reiserfs reiser4 nss gfs2 "
+				     "ocfs2 lustre zfs cvfs none";
 	const char *type = package_agent_setting(resource, "Filesystem", "fstype");
 	const char *wish = package_agent_setting(resource, "Filesystem", "run_fsck") ?: "";
 	const int runs_fsck = strcmp(wish, "force") == 0 ||
-			      (strcmp(wish, "no") != 0 &&
-			       !(type && options_have("ext3 ext4 ext4dev", type)));
+			      (strcmp(wish, "no") != 0 && !(type && options_have(spared, type)));
 
-	return runs_fsck && !device_is_read_only(number) ? journal_replay(source, err) : 0;
+	if (keeper->package->type != PACKAGE_FAILOVER || !runs_fsck || device_is_read_only(number))
+		return 0;
+	return journal_replay(source, err);
 }
 
 int file_system_agent_take(const struct keeper *keeper, const struct resource *resource,
@@ -604,7 +607,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	if ((!count && nesting_check(keeper, point, err)) ||
 	    bound_check(keeper, device, options, err) ||
 	    (is_device && device_prepare(keeper, resource, device, source, err)) ||
-	    (is_device && !count && agent_journal_replay(resource, source, number, err)))
+	    (is_device && !count && agent_journal_replay(keeper, resource, source, number, err)))
 		return err->rc;
 	folder = trust_folder_open(point, 0, NULL, err);
 	if (folder < 0)

@@ -376,6 +376,19 @@ crash_is_survived() {
 	crash_is_survived 'agent_name x' "agent_type ocf:$T/Filesystem" "agent_parameter device $device" "agent_parameter directory /run/$P"
 }
 
+@test "fast commits are left alone where the agent Filesystem refuses, or runs no fsck" {
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	crash_make
+	local agent=('agent_name x' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device $device" "agent_parameter directory /run/$P")
+	start 'package_type multi_node' "${agent[@]}" 'agent_parameter fstype ext4' 'agent_parameter run_fsck force'
+	await 'halted start*'
+	logged 'NOT cluster-aware'
+	start "${agent[@]}" 'agent_parameter fstype xfs'
+	await 'halted start*'
+	dumpe2fs -h "$device" | grep needs_recovery
+	exec {held}<&-
+}
+
 @test "fast commits stay in the journal if neither fsck nor mount may write" {
 	crash_make
 	start "fs_name $device" "fs_directory /run/$P" 'fs_fsck_opt -N' 'fs_mount_opt ro,noload'
