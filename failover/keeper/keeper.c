@@ -9,7 +9,7 @@
  *	holdfast-keeper --script	has its control script a flaw here? Then the same two lines, and one for the effect.
  *	holdfast-keeper --close		make its mount points immutable. Exit 0, or 1 with a line on stderr.
  *	holdfast-keeper --after-crash PATH	has the agent of this record ended? Exit as enum crash_finding.
- *	holdfast-keeper --replay DEVICE	let the kernel replay its journal. Exit 0, or 1 with a line on stderr.
+ *	holdfast-keeper --replay DEVICE JOURNAL	let the kernel replay it; "" is the internal one. Exit 0, or 1 with a line on stderr.
  *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-call.sh.
  */
 #include "failover/keeper/keeper.h"
@@ -316,11 +316,11 @@ static int trust(const char *path)
 	return trust_check(path, TRUST_SCRIPT, &err) ? refuse(&err) : 0;
 }
 
-static int replay(const char *device)
+static int replay(const char *device, const char *journal)
 {
 	struct err err = { 0 };
 
-	return journal_replay_here(device, &err) ? refuse(&err) : 0;
+	return journal_replay_here(device, journal, &err) ? refuse(&err) : 0;
 }
 
 static int keep(const char *name)
@@ -384,8 +384,8 @@ int main(int argc, char **argv)
 		return points_close();
 	if (argc == 3 && strcmp(argv[1], "--after-crash") == 0)
 		return after_crash(argv[2]);
-	if (argc == 3 && strcmp(argv[1], "--replay") == 0)
-		return replay(argv[2]);
+	if (argc == 4 && strcmp(argv[1], "--replay") == 0)
+		return replay(argv[2], argv[3]);
 	if (argc == 3 && strcmp(argv[1], "--trust") == 0)
 		return trust(argv[2]);
 	if (argc == 2 && argv[1][0] != '-' && fcntl(KEEPER_ALIVE_FD, F_SETLK, &own) == 0 &&

@@ -5,6 +5,7 @@
 #include "failover/keeper/mount_tools_io.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <unistd.h>
@@ -20,6 +21,7 @@
 enum {
 	WORDS_MAX = 64,
 	FSCK_CORRECTED = 3, /* the bits of fsck(8) that leave no error */
+	REPLAY_REFUSED = 1, /* the exit status of holdfast-keeper --replay */
 };
 
 struct command {
@@ -78,7 +80,7 @@ static int fsck_writes(const struct command *command)
 	       word_find(command, "-N") == command->count;
 }
 
-int journal_replay_here(const char *source, struct err *err)
+int journal_replay_here(const char *source, const char *journal, struct err *err)
 {
 	const int fd = fsopen("ext4", FSOPEN_CLOEXEC);
 	int rc = 0;
@@ -86,6 +88,7 @@ int journal_replay_here(const char *source, struct err *err)
 	/* The superblock may say "panic", though the package's own options do not. */
 	if (fd < 0 || fsconfig(fd, FSCONFIG_SET_STRING, "source", source, 0) ||
 	    fsconfig(fd, FSCONFIG_SET_STRING, "errors", "remount-ro", 0) ||
+	    (*journal && fsconfig(fd, FSCONFIG_SET_STRING, "journal_path", journal, 0)) ||
 	    fsconfig(fd, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
 		rc = err_set(err, RC_STATE, "see dmesg",
 			     "%.200s: the kernel cannot replay its journal: %s", source,
@@ -95,12 +98,20 @@ int journal_replay_here(const char *source, struct err *err)
 	return rc;
 }
 
+static int node_keep(const char *node, void *kept, struct err *)
+{
+	snprintf(kept, PATH_MAX, "%s", node);
+	return 0;
+}
+
 /* A program does it, so that it waits for the lease and ends with the package, as fsck does. */
 int journal_replay(const char *source, struct err *err)
 {
-	const char *const argv[] = { "/proc/self/exe", "--replay", source, NULL };
+	char external[PATH_MAX] = "";
+	const char *const argv[] = { "/proc/self/exe", "--replay", source, external, NULL };
 	const struct launch launch = { .name = "the replay", .argv = argv, .is_quoted = 1 };
 	const int journal = superblock_journal(source);
+	int status;
 
 	if (journal < 0)
 		return err_set(err, RC_UNREACHABLE, "check the device",
@@ -108,11 +119,12 @@ int journal_replay(const char *source, struct err *err)
 			       strerror(-journal));
 	if (journal == JOURNAL_CLEAN)
 		return 0;
-	/* The kernel takes an external journal by the device number that it had on the last node. fsck finds it by its UUID. */
-	if (journal == JOURNAL_DIRTY && superblock_names_more(source) > 0)
-		return 0;
+	/* The superblock has the number of an external journal on the node that made it. */
+	if (storage_members_each(source, node_keep, external, err))
+		return err->rc;
 	keeper_say("%.200s: the kernel replays its journal", source);
-	return launch_run(&launch, err) && journal == JOURNAL_FAST ? err->rc : 0;
+	status = launch_run(&launch, err);
+	return status == 0 || (status == REPLAY_REFUSED && journal == JOURNAL_DIRTY) ? 0 : err->rc;
 }
 
 /* fsck passes on what follows "--", and would then have no device. */

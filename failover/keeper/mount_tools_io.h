@@ -14,12 +14,12 @@ enum { MOUNT_AGAIN_MS = 1000 }; /* between the tries of fs_mount_retry_count */
 
 /* Before any fsck: let the kernel replay the journal of an ext3 or ext4 that has crashed. The disk tells the type, as it does to fsck.
  * e2fsck 1.47.0 destroys files when it replays fast commits. A superblock need not show that the journal has some.
- * 0 means that fsck may run, and not that the journal is clean: without fast_commit in the superblock, an external journal
- * and one that the kernel refuses are left to fsck. */
+ * 0 means that fsck may run, and not that the journal is clean: without fast_commit in the superblock,
+ * a file system that the kernel refuses is left to fsck. */
 int journal_replay(const char *source, struct err *err);
 
-/* Its work, for holdfast-keeper --replay: mount that file system nowhere, and unmount it. */
-int journal_replay_here(const char *source, struct err *err);
+/* Its work, for holdfast-keeper --replay: mount that file system nowhere, and unmount it. `journal`: its external journal, or "". */
+int journal_replay_here(const char *source, const char *journal, struct err *err);
 
 /* Errors that fsck has corrected are none. */
 int fsck_run(const struct resource *resource, const char *source, struct err *err);

@@ -14,11 +14,13 @@
 
 /* Offsets on the device: "ext4 Data Structures and Algorithms", 3.1, and struct btrfs_super_block. */
 enum {
+	EXT_LOG_BLOCK_SIZE_AT = 1024 + 0x18,
 	EXT_MAGIC_AT = 1024 + 0x38,
 	EXT_COMPAT_AT = 1024 + 0x5c,
 	EXT_INCOMPAT_AT = 1024 + 0x60,
 	EXT_JOURNAL_INODE_AT = 1024 + 0xe0,
 	EXT_MAGIC = 0xef53,
+	EXT_LOG_BLOCK_SIZE_MAX = 6, /* 64 KiB */
 	EXT_HAS_JOURNAL = 4,
 	EXT_FAST_COMMIT = 0x400,
 	EXT_NEEDS_RECOVERY = 4, /* among the incompatible features */
@@ -39,6 +41,13 @@ static uint64_t field_read(int fd, off_t at, size_t bytes, int *error)
 	return le64toh(value);
 }
 
+/* An XFS has the number of an unlinked inode in place of the magic, and any number may come there. */
+static int is_ext(int fd, int *error)
+{
+	return field_read(fd, EXT_MAGIC_AT, 2, error) == EXT_MAGIC &&
+	       field_read(fd, EXT_LOG_BLOCK_SIZE_AT, 4, error) <= EXT_LOG_BLOCK_SIZE_MAX;
+}
+
 /* Returns 1, 0, or -errno. */
 int superblock_names_more(const char *path)
 {
@@ -47,7 +56,7 @@ int superblock_names_more(const char *path)
 
 	if (fd < 0)
 		return -errno;
-	if (field_read(fd, EXT_MAGIC_AT, 2, &error) == EXT_MAGIC)
+	if (is_ext(fd, &error))
 		has_more = (field_read(fd, EXT_COMPAT_AT, 4, &error) & EXT_HAS_JOURNAL) &&
 			   !field_read(fd, EXT_JOURNAL_INODE_AT, 4, &error);
 	else
@@ -64,8 +73,7 @@ int superblock_journal(const char *path)
 
 	if (fd < 0)
 		return -errno;
-	if (field_read(fd, EXT_MAGIC_AT, 2, &error) == EXT_MAGIC &&
-	    field_read(fd, EXT_INCOMPAT_AT, 4, &error) & EXT_NEEDS_RECOVERY)
+	if (is_ext(fd, &error) && field_read(fd, EXT_INCOMPAT_AT, 4, &error) & EXT_NEEDS_RECOVERY)
 		journal = field_read(fd, EXT_COMPAT_AT, 4, &error) & EXT_FAST_COMMIT
 				  ? JOURNAL_FAST
 				  : JOURNAL_DIRTY;

@@ -314,9 +314,9 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	exec {first}<&- {second}<&-
 }
 
-# crash_make: $device is an ext4 that has 500,000 bytes in its fast commits. It lasts while $held is open.
+# crash_make [OPTION...]: $device is an ext4 that has 500,000 bytes in its fast commits. It lasts while $held is open.
 crash_make() {
-	mkfs.ext4 -q -b 4096 -O fast_commit "$T/disk" 100M
+	mkfs.ext4 -q -b 4096 -O fast_commit "$@" "$T/disk" 100M
 	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
 	exec {held}<"$device"
 	losetup --detach "$device"
@@ -405,6 +405,75 @@ crash_is_survived() {
 	await 'halted start here none ended*the kernel cannot replay its journal*'
 	exec {held}<&-
 	[ ! -e "$T/trace" ]
+}
+
+@test "without fast commits, fsck mends what the kernel refuses to replay" {
+	crash_make -O ^fast_commit
+	debugfs -n -w -R 'set_bg 0 checksum 0' "$device"
+	start "fs_name $device" "fs_directory /run/$P" 'fs_fsck_opt -y'
+	await 'running*'
+	exec {held}<&-
+	logged 'the kernel cannot replay'
+}
+
+@test "fast commits survive in an external journal that has another device number here" {
+	local there here first second
+	mke2fs -q -O journal_dev -b 4096 "$T/journal" 32M
+	there=$(losetup --find --show "$T/journal") || skip "needs loop devices"
+	exec {first}<"$there"
+	losetup --detach "$there"
+	crash_make -J "device=$there"
+	here=$(losetup --find --show "$T/journal")
+	exec {second}<"$here" {first}<&-
+	losetup --detach "$here"
+	eventually test ! -e "/sys/block/${there#/dev/}/loop"
+	crash_is_survived "fs_name $device" "fs_directory /run/$P"
+	exec {second}<&-
+}
+
+@test "fast commits get no fsck after a replay that was killed, whatever the superblock says" {
+	local block
+	crash_make -O mmp,^metadata_csum
+	debugfs -n -w -R 'feature -fast_commit' "$device"
+	# This sequence number says that it is in use. So the kernel first waits 20 s for a sign of another node.
+	block=$(dumpe2fs -h "$device" | sed -n 's/^MMP block number: *//p')
+	printf '\1\0\0\0' | dd of="$device" bs=1 seek=$((block * 4096 + 4)) conv=notrunc,fsync
+	script fsck
+	PATH=$T:$PATH start "fs_name $device" "fs_directory /run/$P"
+	eventually inside pkill -KILL -f "^/proc/self/exe --replay $device"
+	await 'halted start here none ended*the replay ended with signal 9*'
+	exec {held}<&-
+	[ ! -e "$T/trace" ]
+}
+
+@test "fast commits stay in the journal with fsck -n, and with run_fsck no" {
+	crash_make
+	start "fs_name $device" "fs_directory /run/$P" 'fs_fsck_opt -n' 'fs_mount_opt ro,noload'
+	await 'running*'
+	halt
+	script Filesystem '[ $1 = stop ] || exit 7'
+	start 'agent_name x' "agent_type ocf:$T/Filesystem" "agent_parameter device $device" "agent_parameter directory /run/$P" \
+		'agent_parameter run_fsck no'
+	await 'halted start*'
+	dumpe2fs -h "$device" | grep needs_recovery
+	exec {held}<&-
+}
+
+@test "an XFS with the bytes of a crashed ext4 among its unlinked inodes gets no replay" {
+	local device held
+	# The header of the inodes of its first allocation group, at the place of the superblock of an ext4.
+	python3 -c 'import struct, sys
+sys.stdout.buffer.write(b"XFSB".ljust(1024, b"\0") + struct.pack(">4s9I", b"XAGI", 1, 0, 19200, 64, 3, 1, 61, 128, 0) +
+    b"\xff" * 16 + b"\x53\xef" + b"\xff" * 238 + bytes(65536))' >"$T/disk"
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	script fsck
+	script mount 'exit 32'
+	PATH=$T:$PATH start "fs_name $device" "fs_directory /run/$P"
+	await 'halted start*mount ended*'
+	exec {held}<&-
+	run ! logged 'replays its journal'
 }
 
 @test "a device that is protected against writes is mounted without fsck" {
