@@ -587,6 +587,30 @@ int group_looks_empty(const char *name)
 	return all.count == 0 && !all.is_unread;
 }
 
+int group_id_is_vacant(uint64_t id)
+{
+	enum { FILEID_KERNFS = 0xfe };
+	union {
+		struct file_handle head;
+		char room[sizeof(struct file_handle) + sizeof id];
+	} handle = { .head = { .handle_bytes = sizeof id, .handle_type = FILEID_KERNFS } };
+	char events[128] = "";
+	int group, fd;
+
+	memcpy(handle.head.f_handle, &id, sizeof id);
+	group = open_by_handle_at(unified, &handle.head, O_PATH | O_CLOEXEC);
+	if (group < 0)
+		return errno == ESTALE;
+	/* The root has no such file. */
+	fd = openat(group, "cgroup.events", O_RDONLY | O_CLOEXEC);
+	close(group);
+	if (fd < 0)
+		return 0;
+	(void)!read(fd, events, sizeof events - 1);
+	close(fd);
+	return strstr(events, "populated 0\n") != NULL;
+}
+
 void group_signal(const char *name, int signal)
 {
 	free(all_signal(name, signal).pids);

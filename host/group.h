@@ -20,6 +20,7 @@
 #define HOLDFAST_GROUP_H
 
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "base/err.h"
@@ -68,6 +69,9 @@ void group_release(const char *name, pid_t pid);
 
 /* Is it gone, or seen without a process at this moment? That is no proof of their end: group_close() is. */
 int group_looks_empty(const char *name);
+
+/* Is the group of version 2 with this id gone, or without a process? It may be any of this machine. In doubt it has one. */
+int group_id_is_vacant(uint64_t id);
 
 /* Send a signal to all that is in it. What is born meanwhile may be missed. SIGTERM spares a su that has a child. */
 void group_signal(const char *name, int signal);

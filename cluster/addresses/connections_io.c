@@ -44,7 +44,7 @@ static struct peer {
 
 /* ---- our clients ---- */
 
-static int connection_note(const struct ip_connection *it, void *)
+static int connection_note(const struct ip_connection *it, uint64_t, void *)
 {
 	for (size_t i = 0; i < part.count && json_array_size(part.found) < CONNECTIONS_MAX; i++)
 		if (ip_same(&it->local, &part.addresses[i]))

@@ -520,7 +520,7 @@ int address_watch_has_lapse(const struct address_watch *watch, const struct pack
 	return walk.lapsed != 0;
 }
 
-static int is_to_address(const struct ip_connection *connection, void *ip)
+static int is_to_address(const struct ip_connection *connection, uint64_t, void *ip)
 {
 	return ip_same(&connection->local, ip);
 }

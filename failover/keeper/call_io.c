@@ -78,6 +78,7 @@ static enum keep_outcome package_clear(const struct keeper *keeper, const struct
 	for (unsigned i = 1; i <= keeper->package->resources_count; i++)
 		item_clear(keeper, i);
 	program_await_end(keeper->group, 1, MONO_NEVER);
+	orphans_end(keep_may_drain(core));
 	crash_records_drop(core);
 	return added_remove(keeper->package->name, err) ? OUTCOME_FAILED : OUTCOME_DONE;
 }

@@ -164,6 +164,10 @@ int program_await_end(const char *group, int kills, mono_t until);
 int podman_start_note(const struct keeper *keeper, const struct resource *resource,
 		      struct err *err);
 
+/* Reset the TCP connections in which ended programs have left data. If it may wait, they get a second to deliver it.
+ * A failure is only told in the log (orphans_io.c). */
+void orphans_end(int may_wait);
+
 /* Kill what is left of that container, and wait for its end. */
 void podman_container_end(const struct keeper *keeper, const struct resource *resource);
 

@@ -242,6 +242,7 @@ int netlink_route_prefix(const struct ip *to)
 struct walk {
 	netlink_judge *judge;
 	void *context;
+	int wants_orphans;
 	int rc;
 };
 
@@ -256,6 +257,13 @@ static struct ip end_of(uint8_t family, const uint32_t words[4])
 	return ip;
 }
 
+static int group_take(const struct nlattr *attribute, void *group)
+{
+	if (mnl_attr_get_type(attribute) == INET_DIAG_CGROUP_ID)
+		*(uint64_t *)group = mnl_attr_get_u64(attribute);
+	return MNL_CB_OK;
+}
+
 static int connection_take(const struct nlmsghdr *head, void *context)
 {
 	const struct inet_diag_msg *it = mnl_nlmsg_get_payload(head);
@@ -268,9 +276,14 @@ static int connection_take(const struct nlmsghdr *head, void *context)
 					       .id = it->id };
 	struct walk *walk = context;
 	union request request;
+	uint64_t group = 0;
 	int rc;
 
-	if (!walk->judge(&connection, walk->context))
+	/* The FIN counts as one byte. */
+	if (walk->wants_orphans && (it->idiag_inode || it->idiag_wqueue <= 1))
+		return MNL_CB_OK;
+	mnl_attr_parse(head, sizeof *it, group_take, &group);
+	if (!walk->judge(&connection, group, walk->context))
 		return MNL_CB_OK;
 	request_begin(&request, SOCK_DESTROY, NLM_F_ACK, &body, sizeof body);
 	rc = talk(NETLINK_SOCK_DIAG, &request, NULL, NULL);
@@ -279,22 +292,32 @@ static int connection_take(const struct nlmsghdr *head, void *context)
 	return MNL_CB_OK;
 }
 
-int netlink_connections(netlink_judge *judge, void *context)
+static int connections_walk(uint32_t states, struct walk walk)
 {
 	static const uint8_t families[] = { AF_INET, AF_INET6 };
-	struct walk walk = { judge, context, 0 };
 	int rc = 0;
 
 	for (size_t f = 0; f < sizeof families && !rc; f++) {
 		const struct inet_diag_req_v2 body = { .sdiag_family = families[f],
 						       .sdiag_protocol = IPPROTO_TCP,
-						       .idiag_states = 1 << TCP_ESTABLISHED |
-								       1 << TCP_CLOSE_WAIT |
-								       1 << TCP_FIN_WAIT1 };
+						       .idiag_states = states };
 		union request request;
 
 		request_begin(&request, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &body, sizeof body);
 		rc = talk(NETLINK_SOCK_DIAG, &request, connection_take, &walk);
 	}
 	return rc ? rc : walk.rc;
+}
+
+int netlink_connections(netlink_judge *judge, void *context)
+{
+	return connections_walk(1 << TCP_ESTABLISHED | 1 << TCP_CLOSE_WAIT | 1 << TCP_FIN_WAIT1,
+				(struct walk){ .judge = judge, .context = context });
+}
+
+int netlink_orphans(netlink_judge *judge, void *context)
+{
+	return connections_walk(
+		1 << TCP_FIN_WAIT1 | 1 << TCP_CLOSING | 1 << TCP_LAST_ACK,
+		(struct walk){ .judge = judge, .context = context, .wants_orphans = 1 });
 }

@@ -2,7 +2,7 @@
  *
  * netlink_io.h - the addresses, routes and TCP connections of this machine's kernel.
  *
- * Callers: floating_io.c, and its callers. Each call may wait for a driver.
+ * Callers: floating_io.c, and its callers; the keeper. Each call may wait for a driver.
  * All return 0 or a negative errno.
  */
 #ifndef HOLDFAST_NETLINK_IO_H
@@ -51,8 +51,12 @@ int netlink_route_remove(unsigned device, const struct netlink_route *route,
 /* The length of the prefix of the route that leads there now; -errno if none does. */
 int netlink_route_prefix(const struct ip *to);
 
-/* Show each open TCP connection to `judge`, and reset those for which it returns 1. */
-typedef int netlink_judge(const struct ip_connection *connection, void *context);
+/* Show each open TCP connection to `judge`, and reset those for which it returns 1.
+ * `group` is the id of the control group (version 2) in which its socket was made; 0 before Linux 5.8. */
+typedef int netlink_judge(const struct ip_connection *connection, uint64_t group, void *context);
 int netlink_connections(netlink_judge *judge, void *context);
+
+/* The same for those that no process has open any more, and whose peer has not acknowledged all their data. */
+int netlink_orphans(netlink_judge *judge, void *context);
 
 #endif

@@ -40,6 +40,31 @@ teardown_file() { box_down; }
 	eventually pid_of 'sleep 1005'
 }
 
+@test "S5: what a stopped service has not delivered never arrives; that of a running program does" {
+	script peer 'exec python3 -c "import os, socket, sys, time
+server = socket.create_server((\"127.0.0.1\", int(sys.argv[1]))); open(sys.argv[1], \"w\"); link = server.accept()[0]
+while not os.path.exists(\"go\"): time.sleep(0.05)
+try:
+    while link.recv(1 << 20): pass
+    print(\"all\")
+except ConnectionResetError: print(\"reset\")" $1 >$1.end'
+	script sender 'exec python3 -c "import socket, sys, time
+link = socket.create_connection((\"127.0.0.1\", int(sys.argv[1]))); link.setblocking(False); link.send(bytes(1 << 24))
+link.close(); open(sys.argv[1] + \".sent\", \"w\"); time.sleep(600)" $1'
+	for port in 7001 7002; do
+		inside setsid -f "$T/peer" $port &>/dev/null
+		eventually test -e "$T/$port"
+	done
+	inside setsid -f "$T/sender" 7002 &>/dev/null
+	start 'service_name s' "service_cmd \"$T/sender 7001\""
+	eventually test -e "$T/7001.sent" -a -e "$T/7002.sent"
+	halt
+	touch "$T/go"
+	eventually test -s "$T/7001.end" -a -s "$T/7002.end"
+	[ "$(cat "$T/7001.end" "$T/7002.end")" = $'reset\nall' ]
+	logged 'left data that 127.0.0.1, port 7001, has not taken'
+}
+
 @test "a service has its user, and neither descriptors nor variables of whoever started it" {
 	STRAY=1 start "${SLEEPER[@]}" 'service_user nobody' 'pev_colour red' 7</dev/null
 	await 'running*'

@@ -158,6 +158,10 @@ void podman_container_end(const struct keeper *, const struct resource *)
 {
 }
 
+void orphans_end(int)
+{
+}
+
 void crash_records_drop(const struct keeper_core *)
 {
 }
