@@ -325,6 +325,11 @@ static int begin(struct err *err)
 {
 	size_t size = sizeof own_path;
 
+	if (clusterd.socket[0] != '/')
+		return err_set(err, RC_CONFIG, "begin it with /",
+			       "socket %.200s: not an absolute path", clusterd.socket);
+	/* Whoever stands on the file system of a package is killed at its stop. */
+	(void)!chdir("/");
 	signals_block();
 	uv_exepath(own_path, &size);
 	daemon_harden((int)given.priority);

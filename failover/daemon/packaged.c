@@ -180,6 +180,8 @@ static int begin(struct err *err)
 					     .topics = no_topics,
 					     .run = call_run };
 
+	/* Whoever stands on the file system of a package is killed at its stop. */
+	(void)!chdir("/");
 	confine_secrets();
 	signal(SIGTERM, signalled);
 	signal(SIGUSR1, signalled);

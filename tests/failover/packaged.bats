@@ -349,6 +349,18 @@ db_with_bad_stop() {
 	eventually test -s "$NODES/b/state/node-name"
 }
 
+@test "no daemon stays in the folder in which it was started, for a stop there would kill it" {
+	local name
+	nodes stop b packaged
+	nodes kill b clusterd
+	on b sh -c 'cd /run && exec "$0" daemons start clusterd packaged' "$BATS_TEST_DIRNAME/../cluster/nodes.sh"
+	await b .quorate
+	eventually on b holdfast package list
+	for name in clusterd packaged; do
+		[ "$(on b readlink "/proc/$(on b pgrep -ox "$name")/cwd")" = / ]
+	done
+}
+
 @test "S12: packaged is the node of its clusterd, whatever the machine calls itself now" {
 	package db
 	runs_on a db
