@@ -94,7 +94,7 @@ int by_hand_disks_vouch(const char *name, struct err *err)
 	    strcmp(line, "same disks") == 0)
 		return 0;
 	return err_set(err, RC_CANCELLED,
-		       "try again when holdfast lock list answers; or check the disks, and type "
-		       "those words",
+		       "try again when holdfast lock list answers; or check the disks, and give "
+		       "\"same disks\" as the answer",
 		       "package %s: its guarded disks may be copies, or retired", name);
 }

@@ -85,6 +85,7 @@ static void ocf_prepare(struct agent *agent, const struct keeper *keeper, const 
 	char variable[256];
 
 	setenv("OCF_ROOT", "/usr/lib/ocf", 0);
+	setenv("LC_ALL", "C", 0); /* agents match the English words of their tools */
 	if (is_path)
 		snprintf(agent->path, sizeof agent->path, "%s", name);
 	else

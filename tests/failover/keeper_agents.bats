@@ -45,12 +45,13 @@ monitor_hangs() {
 	eventually is_gone 'sleep 1041'
 }
 
-@test "what an OCF agent makes is closed to others, as under Pacemaker" {
-	agent good 'umask >mask; kill "$(<pid)"'
+@test "what an OCF agent makes is closed to others, and its tools speak English, as under Pacemaker" {
+	agent good 'umask >mask; echo "$LC_ALL" >locale; kill "$(<pid)"'
 	start 'agent_name x' 'agent_type ocf:test:good'
 	await 'running*'
 	halt
 	[ "$(<"$T/mask")" = 0026 ]
+	[ "$(<"$T/locale")" = C ]
 }
 
 @test "S11: a daemon that was started by hand starts again in its control group, and that is not counted" {
