@@ -597,6 +597,8 @@ int group_id_is_vacant(uint64_t id)
 	char events[128] = "";
 	int group, fd;
 
+	if (unified < 0)
+		return 1;
 	memcpy(handle.head.f_handle, &id, sizeof id);
 	group = open_by_handle_at(unified, &handle.head, O_PATH | O_CLOEXEC);
 	if (group < 0)

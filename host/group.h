@@ -70,7 +70,8 @@ void group_release(const char *name, pid_t pid);
 /* Is it gone, or seen without a process at this moment? That is no proof of their end: group_close() is. */
 int group_looks_empty(const char *name);
 
-/* Is the group of version 2 with this id gone, or without a process? It may be any of this machine. In doubt it has one. */
+/* Is the group of version 2 with this id gone, or without a process? It may be any of this machine.
+ * Where there are no such groups, each id is vacant. */
 int group_id_is_vacant(uint64_t id);
 
 /* Send a signal to all that is in it. What is born meanwhile may be missed. SIGTERM spares a su that has a child. */

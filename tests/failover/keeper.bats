@@ -41,22 +41,15 @@ teardown_file() { box_down; }
 }
 
 @test "S5: what a stopped service has not delivered never arrives; that of a running program does" {
-	script peer 'exec python3 -c "import os, socket, sys, time
-server = socket.create_server((\"127.0.0.1\", int(sys.argv[1]))); open(sys.argv[1], \"w\"); link = server.accept()[0]
-while not os.path.exists(\"go\"): time.sleep(0.05)
-try:
-    while link.recv(1 << 20): pass
-    print(\"all\")
-except ConnectionResetError: print(\"reset\")" $1 >$1.end'
-	script sender 'exec python3 -c "import socket, sys, time
-link = socket.create_connection((\"127.0.0.1\", int(sys.argv[1]))); link.setblocking(False); link.send(bytes(1 << 24))
-link.close(); open(sys.argv[1] + \".sent\", \"w\"); time.sleep(600)" $1'
+	local unread=$BATS_TEST_DIRNAME/unread.py
+	[ -w "$(findmnt -fno TARGET -t cgroup2)" ] || skip "no control groups of version 2"
 	for port in 7001 7002; do
-		inside setsid -f "$T/peer" $port &>/dev/null
-		eventually test -e "$T/$port"
+		inside setsid -f "$unread" peer "$T" $port &>/dev/null
+		eventually test -e "$T/$port.ready"
 	done
-	inside setsid -f "$T/sender" 7002 &>/dev/null
-	start 'service_name s' "service_cmd \"$T/sender 7001\""
+	inside setsid -f "$unread" sender "$T" 7002 &>/dev/null
+	script sender "exec $unread sender $T 7001"
+	start 'service_name s' "service_cmd $T/sender"
 	eventually test -e "$T/7001.sent" -a -e "$T/7002.sent"
 	halt
 	touch "$T/go"

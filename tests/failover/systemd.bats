@@ -74,6 +74,26 @@ reboots() {
 	[[ $output == *Assertion* ]]
 }
 
+@test "S5: what a stopped unit has not delivered never arrives; that of a running unit does" {
+	local port
+	cp "$BATS_TEST_DIRNAME/unread.py" "$NODES/a/run/"
+	for port in 7001 7002; do
+		on a systemd-run --collect python3 /run/holdfast/unread.py peer /run $port
+		eventually on a test -e /run/$port.ready
+	done
+	on a systemd-run --unit other python3 /run/holdfast/unread.py sender /run 7002
+	printf '%s\n' '[Service]' 'ExecStart=python3 /run/holdfast/unread.py sender /run 7001' >"$NODES/a/units/sender.service"
+	on a systemctl daemon-reload
+	on a holdfast package add sender --node a --unit sender
+	eventually on a test -e /run/7001.sent -a -e /run/7002.sent
+	on a holdfast package stop sender
+	on a touch /run/go
+	eventually on a test -s /run/7001.end -a -s /run/7002.end
+	on a systemctl stop other
+	on a holdfast package remove sender --yes
+	[ "$(on a cat /run/7001.end /run/7002.end)" = $'reset\nall' ]
+}
+
 @test "packaged reports a unit that runs outside its package" {
 	printf '%s\n' '[Service]' ExecStartPost= ExecStop= | on b install -Dm644 /dev/stdin /run/systemd/system/front.service.d/stray.conf
 	on b sh -c 'systemctl daemon-reload && cd /run/holdfast/units && touch front.service && systemctl start front && rm front.service'
