@@ -21,6 +21,7 @@
 struct packaged packaged;
 
 static rpc_done *page_comes;
+static int file_rc;
 
 int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done *done,
 		 void *context, struct err *err)
@@ -33,7 +34,7 @@ int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done
 int clusterd_file_load(struct cluster_file *file, struct err *err)
 {
 	file->self = 1;
-	return 0;
+	return file_rc ? err_set(err, file_rc, "mend it", "the file cannot be read") : 0;
 }
 
 void *allocated(void *memory)
@@ -127,11 +128,33 @@ static void a_write_that_is_cut_short_leaves_a_whole_text(void **state)
 	}
 }
 
+static void start_tell(int since)
+{
+	json_t *answer = json_pack("{s:{s:i, s:i}, s:i, s:i, s:s}", "facts", "version", 0, "since",
+				   since, "after", 0, "last", 0, "entries", "");
+
+	mirror_settle();
+	page_comes(NULL, answer, NULL);
+	json_decref(answer);
+}
+
+/* S5: the new file may guard a disk of which the old one knows nothing. */
+static void the_configuration_is_old_while_its_file_cannot_be_read(void **state)
+{
+	file_rc = RC_CONFIG;
+	start_tell(1);
+	assert_true(packaged.has_old_config);
+	file_rc = 0;
+	start_tell(1);
+	assert_false(packaged.has_old_config);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_part_of_the_table_is_not_current),
 		cmocka_unit_test(a_write_that_is_cut_short_leaves_a_whole_text),
+		cmocka_unit_test(the_configuration_is_old_while_its_file_cannot_be_read),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
