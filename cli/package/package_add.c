@@ -379,6 +379,20 @@ static int hyphens_refuse(struct cli *cli, const char *setting)
 			 "the name of a setting has no hyphen; holdfast-package.conf(5) has all");
 }
 
+/* The stop of nginx and apache kills each process that has their parameters in its command line. */
+static void agents_hide(void)
+{
+	for (unsigned i = 0; i < agents.count; i++) {
+		char *given = (char *)agents.items[i];
+		const char *copy = strdup(given);
+
+		if (copy) {
+			agents.items[i] = copy;
+			memset(given, 0, strlen(given));
+		}
+	}
+}
+
 int package_add_run(struct cli *cli)
 {
 	if (!cli->args_count)
@@ -403,5 +417,6 @@ int package_add_run(struct cli *cli)
 		return cli_usage(
 			cli, "%s is no file; a package of that name needs a resource or a command",
 			cli->args[0]);
+	agents_hide();
 	return admin_run(cli, add);
 }

@@ -20,6 +20,21 @@ static json_t *node_ask(const char *op, const char *node)
 	return answer;
 }
 
+/* In maintenance a package stays up, whatever ends. */
+static void down_mark(json_t *package, const char *node)
+{
+	json_auto_t *here = package_here(member_text(package, "name"), node, &(struct err){ 0 });
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(here, "resources"), i, it) {
+		if (member_is(it, "status", "down")) {
+			json_object_set(package, "down", json_object_get(it, "name"));
+			return;
+		}
+	}
+}
+
 /* Only the node of a copy knows with which file that has started, and whether its addresses have a link. */
 static void copies_mark(struct admin *admin, json_t *survey)
 {
@@ -37,6 +52,9 @@ static void copies_mark(struct admin *admin, json_t *survey)
 				json_object_set_new(it, "outdated", json_true());
 			if (address && member_has(it, "on", admin->names[n]))
 				json_object_set(it, "unlinked", address);
+			if (here && member_is_true(it, "maintenance") &&
+			    member_has(it, "on", admin->names[n]))
+				down_mark(it, admin->names[n]);
 		}
 	}
 }
@@ -159,6 +177,8 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 	else if (member_is(package, "state", "detached"))
 		words = "as last seen; nobody watches it";
 	snprintf(text, size, "%s", words);
+	if (member_text(package, "down")[0])
+		remark_append(text, size, "its resource %s is down", member_text(package, "down"));
 	if (member_text(package, "unlinked")[0])
 		remark_append(text, size, "its address %s has no link",
 			      member_text(package, "unlinked"));

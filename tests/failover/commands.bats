@@ -203,8 +203,19 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package maintain kept
 	on a pkill -xf 'sleep 3607'
 	eventually says 0 'service kept is down on a' package start kept
+	says 0 'in maintenance; its resource kept is down' package list kept
 	package maintain --off kept
 	drop kept
+}
+
+@test "add outlives an agent that kills by its parameters" {
+	cat >killer <<-'SCRIPT'
+		#!/bin/sh
+		case $1 in start) exit 1 ;; monitor) exit 7 ;; stop) pkill -f "^holdfast .*$OCF_RESKEY_config" || true ;; esac
+	SCRIPT
+	chmod 755 killer
+	says 1 'start has failed' package add killed --node a --agent "ocf:$PWD/killer,config=/etc/3608.conf"
+	drop killed
 }
 
 @test "every node validates; a start that fails is the exit status, and DEGRADED" {
