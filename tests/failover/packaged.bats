@@ -365,7 +365,7 @@ db_with_bad_stop() {
 	local name
 	nodes stop b packaged
 	nodes kill b clusterd
-	on b sh -c 'cd /run && exec "$0" daemons start clusterd packaged' "$BATS_TEST_DIRNAME/../cluster/nodes.sh"
+	on b env --chdir=/run "$BATS_TEST_DIRNAME/../cluster/nodes.sh" daemons start clusterd packaged
 	await b .quorate
 	eventually on b holdfast package list
 	for name in clusterd packaged; do
