@@ -67,14 +67,40 @@ static int file_load(const char *name, char text[PACKAGE_TEXT_MAX], struct packa
 		       ?: package_read(package, path, text, strlen(text), err);
 }
 
+/* Does it need `base` on its node, however indirectly? `seen` has the packages that were followed.
+ * One without a file here cannot be followed. */
+static int rests_on(const struct package *package, const char *base, json_t *seen)
+{
+	int does = package_runs_with(package, base);
+
+	for (unsigned d = 0; !does && d < package->dependencies_count; d++) {
+		const char *name = package->dependencies[d].package;
+		struct {
+			struct package package;
+			char text[PACKAGE_TEXT_MAX];
+		} *next;
+
+		if (!package_runs_with(package, name) || json_object_get(seen, name))
+			continue;
+		json_object_set_new(seen, name, json_true());
+		next = malloc(sizeof *next);
+		does = !next ||
+		       (file_load(name, next->text, &next->package, &(struct err){ 0 }) == 0 &&
+			rests_on(&next->package, base, seen));
+		free(next);
+	}
+	return does;
+}
+
 /* S5: it may use the guarded disks of what it runs with, and only a start of that package takes them. */
 static int disks_check(struct admin *admin, const struct package *package)
 {
 	for (unsigned g = 0; g < applied.conf.guards_count; g++) {
 		const char *lock = applied.conf.guards[g].lock;
+		json_auto_t *seen = json_object();
 		struct keeper_report report;
 
-		if (strcmp(lock, package->name) == 0 || !package_runs_with(package, lock))
+		if (strcmp(lock, package->name) == 0 || !rests_on(package, lock, seen))
 			continue;
 		if (keeper_read(lock, &report, NULL) ||
 		    (report.state != COPY_RUNNING && report.state != COPY_DETACHED))

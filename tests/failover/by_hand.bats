@@ -173,8 +173,11 @@ load disks
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	on a holdfast package add db --set auto_run=no -- sleep 900
 	on a holdfast package add app --set auto_run=no --set dependency_name=db --set 'dependency_condition=db = up' -- sleep 901
-	eventually test -e "$NODES/a/state/packages/app.conf"
+	on a holdfast package add web --set auto_run=no --set dependency_name=app --set 'dependency_condition=app = up' -- sleep 902
+	eventually test -e "$NODES/a/state/packages/web.conf"
 	on a cmhaltcl -f
+	run -1 on a holdfast package break-glass -y web </dev/null
+	[[ $output == *'web needs db here'* ]]
 	on a holdfast package break-glass -y --trust-disks db </dev/null
 	{ asked 'this risk' && on a holdfast package give-back --stop db >&2 && echo y; } |
 		typed_into a 'holdfast package break-glass app'
