@@ -440,8 +440,9 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	daemons_wait_allow(core, item);
 	if ((it->call == CALL_START || it->call == CALL_PROMOTE) && !keeper->order.is_by_hand)
 		launch_under_lease();
-	/* These two look and wait first, and their drivers tell when they try. */
-	if (resource->kind != RESOURCE_AGENT && resource->kind != RESOURCE_FILE_SYSTEM)
+	/* The starts of these two look and wait first, and their drivers tell when they try. */
+	if (it->call != CALL_START ||
+	    (resource->kind != RESOURCE_AGENT && resource->kind != RESOURCE_FILE_SYSTEM))
 		call_try_begins();
 	rc = driver_call(keeper, resource, it, err);
 	if (rc && was_no_try(resource, rc))

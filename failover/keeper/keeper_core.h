@@ -169,7 +169,7 @@ struct keep_event {
 	unsigned char lapses[KEEP_ITEMS]; /* in every event: enum keep_lapse */
 	int has_inner_lock;		  /* in every event: a `lock run` has begun in this copy */
 	int has_added;			  /* in every event: an address of cmmodnet may be left */
-	int is_unprepared; /* in every event: a start has not got as far as its resource */
+	int is_unprepared; /* in every event: a start or a promotion has not got as far as its resource */
 	int is_frozen; /* in every event: there is no lease, and by NO_QUORUM_POLICY no halt follows */
 	unsigned char has_written
 		[KEEP_ITEMS]; /* likewise: the disk that it stops, since the last event */
@@ -221,6 +221,7 @@ struct keeper_core {
 	mono_t added_until;
 	int64_t excused_ms; /* of stalls, since the last call began */
 	mono_t now, wake, again_at, asked_at, asked_until, rough_at, revoke_at;
+	mono_t hopes_until; /* so long a halt that is blocked does not say so */
 	char doing[KEEP_TEXT_BYTES], lock_why[KEEP_TEXT_BYTES], detach_why[KEEP_TEXT_BYTES];
 	char restart_why[KEEP_TEXT_BYTES];
 	struct keep_out *out; /* during a step */

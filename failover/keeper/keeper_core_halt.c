@@ -7,12 +7,15 @@
  *	2. Kill its processes, and stop what is left. Try that twice too, then go on with the next resource.
  *	   An agent that has never worked here, or has lost its base, ends with its processes, and may have left something.
  *	3. Take the disks away, if a takeover would need no more than that of what is left.
- *	4. Say BLOCKED, and go on trying from step 2.
+ *	4. Go on trying from step 2. Say BLOCKED unless that soon succeeds.
  */
 #include <string.h>
 
 #include "failover/keeper/keeper_core_parts.h"
 #include "failover/package_names_wire.h"
+
+/* Time for two more tries. A stop that fails at once, as for a passing lack of memory, is through all steps in milliseconds. */
+enum { HOPE_MS = 2 * KEEP_AGAIN_MS + 1000 };
 
 static void halt_failed(struct keeper_core *core, int is_late, const char *why)
 {
@@ -317,6 +320,7 @@ void keep_halt_on(struct keeper_core *core)
 {
 	int is_left = 0, may_revoke = 1;
 
+	keep_is_due(core, core->hopes_until);
 	if (core->asked == ACT_RELEASE || core->asked == ACT_REVOKE) {
 		lock_await(core);
 		return;
@@ -354,6 +358,8 @@ void keep_halt_on(struct keeper_core *core)
 	} else if (may_revoke) {
 		keep_act(core, ACT_REVOKE, 0);
 	} else {
+		if (!core->run.is_blocked)
+			core->hopes_until = keep_after(core, HOPE_MS);
 		keep_block(core);
 		keep_is_due(core, core->again_at);
 	}

@@ -594,7 +594,8 @@ int keep_is_role_unsure(const struct keeper_core *core)
 
 enum copy_state keep_state(const struct keeper_core *core)
 {
-	if (core->run.phase == COPY_HALTING && core->run.is_blocked)
+	if (core->run.phase == COPY_HALTING && core->run.is_blocked &&
+	    (mono_reached(core->now, core->hopes_until) || !mono_is_never(core->order.stop_by)))
 		return COPY_BLOCKED;
 	if (core->run.phase != COPY_RUNNING)
 		return core->run.phase;

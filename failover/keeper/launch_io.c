@@ -177,6 +177,21 @@ int launch_was_unable(void)
 	return was_unable;
 }
 
+/* A passing lack of processes or memory is no failure of a resource. S6: the lease may end during that wait. */
+static pid_t patient_fork(void)
+{
+	enum { TRIES = 100, AGAIN_MS = 100 };
+
+	for (int tries = 1;; tries++) {
+		const pid_t pid = fork();
+
+		if (pid >= 0 || tries == TRIES)
+			return pid;
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+		lease_await();
+	}
+}
+
 static pid_t child_start(const struct launch *launch, int out, int log, struct err *err)
 {
 	const pid_t parent = getpid();
@@ -188,7 +203,7 @@ static pid_t child_start(const struct launch *launch, int out, int log, struct e
 	was_unable = 1;
 	if (pipe2(ends, O_CLOEXEC))
 		return err_set(err, RC_UNSUPPORTED, NULL, "pipe: %s", strerror(errno));
-	pid = fork();
+	pid = patient_fork();
 	if (pid == 0) {
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		if (getppid() != parent)

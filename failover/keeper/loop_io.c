@@ -281,7 +281,9 @@ static void step(struct keep_event event)
 	lapses_look(&event);
 	for (unsigned i = 0; i <= core->count; i++) {
 		event.has_written[i] = (unsigned char)has_written(i);
-		event.is_unprepared |= core->items[i].call == CALL_START && call_is_unprepared(i);
+		event.is_unprepared |= (core->items[i].call == CALL_START ||
+					core->items[i].call == CALL_PROMOTE) &&
+				       call_is_unprepared(i);
 	}
 	while (has_event) {
 		has_event = 0;

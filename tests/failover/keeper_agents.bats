@@ -449,6 +449,23 @@ odd_monitor() {
 	halt 'service halt'
 }
 
+@test "a promotion fails fast only if its agent was asked" {
+	local memory=/run/holdfast/packages/$P/memory
+	script shy 'case $1 in start) touch on ;; stop) rm -f on ;; promote) exit 1 ;; monitor) [ -e on ] || exit 7 ;; esac'
+	for is_spared in 0 1; do
+		start 'package_type promotable' 'agent_name x' "agent_type ocf:$T/shy" 'agent_fail_fast_enabled yes' 'agent_monitor_interval 900'
+		await 'running*'
+		# The keeper cannot write its memory, and so refuses.
+		((!is_spared)) || inside mount --bind "$memory" "$memory"
+		ask tell promoted
+		await 'failing*promote*'
+		((!is_spared)) || inside umount "$memory"
+		inside jq -e ".is_spared == $is_spared" "/run/holdfast/packages/$P/report"
+		ask tell halted
+		await 'halted*ended*'
+	done
+}
+
 @test "S1: nor a demotion; and a copy that is promoted and has failed is demoted before its stop" {
 	script liar 'case $1 in start) touch on ;; promote) echo 8 >role ;; stop) rm -f on role ;;' \
 		'monitor) [ ! -e role ] || exit "$(<role)"; [ -e on ] || exit 7 ;; esac'

@@ -99,7 +99,9 @@ static void an_agent_blocks_only_until_it_is_known_to_be_baseless(void **)
 	tell(COPY_HALTED, 0);
 	while (core.items[1].call)
 		FAILS(1);
-	THEN(DONE(0), "[blocked]");
+	THEN(DONE(0), "");
+	THEN(after(7000), "kill1 [blocked]");
+	FAILS(1);
 	order.is_baseless = 1;
 	THEN(tell(COPY_HALTED, 0), "kill1 [halting]");
 	THEN(FAILS(1), "clear1");
@@ -168,10 +170,16 @@ static void the_ladder_of_a_stop(void **)
 	THEN(FAILS(1), "revoke");
 	THEN(LOCK(LOCK_NONE), "[halted]");
 	assert_true(core.run.is_revoked && core.run.is_left);
-	THEN(ladder(ADDRESS, 1), "[blocked]");
-	THEN(ladder("takeover_proof all\n" AGENT, 1), "[blocked]");
-	THEN(ladder(DISK, 0), "[blocked]");
+	THEN(ladder(ADDRESS, 1), "");
+	THEN(after(7000), "kill1 [blocked]");
+	THEN(ladder("takeover_proof all\n" AGENT, 1), "");
+	THEN(after(7000), "kill1 [blocked]");
+	/* A fault that passes costs no node. */
+	THEN(ladder(DISK, 0), "");
 	THEN(after(3000), "kill1");
+	THEN(FAILS(1), "");
+	THEN(after(3000), "kill1");
+	assert_int_equal(mono_diff_ms(now, keep_deadline(&core)), 1000);
 	THEN(DONE(1), "release");
 	THEN(LOCK(LOCK_NONE), "[halted]");
 	/* The unmount has freed a service that was stuck. */
@@ -230,7 +238,8 @@ static void an_agent_that_has_never_worked_blocks_only_by_its_processes(void **)
 		THEN(after(3600000), "cancel1");
 		THEN(FAILS(1), "clear1");
 		THEN(is_empty ? DONE(1) : FAILS(1), "clear0");
-		THEN(DONE(0), is_empty ? "release" : is_guarded ? "revoke" : "[blocked]");
+		THEN(DONE(0), is_empty ? "release" : is_guarded ? "revoke" : "");
+		assert_int_equal(core.run.is_blocked, !is_empty && !is_guarded);
 		assert_int_equal(core.run.has_leftovers, !!is_empty);
 		assert_int_equal(core.run.halt_failure, FAILURE_HALT_TIMEOUT);
 	}
