@@ -190,6 +190,18 @@ static void whatever_stores_takes_a_lock(void **)
 	assert_false(package_has_lock(&p, &conf));
 }
 
+/* S12: attach and give-back go by it. */
+static void another_guarded_disk_gives_another_lock_sum(void **)
+{
+	static const struct cluster_conf one = { .guards = { { "p", "/dev/a", 0 } },
+						 .guards_count = 1 };
+	static const struct cluster_conf other = { .guards = { { "p", "/dev/b", 0 } },
+						   .guards_count = 1 };
+
+	assert_int_equal(read_as(&p, "p", "vg data"), 0);
+	assert_int_not_equal(package_lock_sum(&p, &one), package_lock_sum(&p, &other));
+}
+
 static void rules_across_packages(void **)
 {
 	static const struct cluster_conf conf = { .node_set = 1,
@@ -489,6 +501,7 @@ int main(void)
 		cmocka_unit_test(withheld_values_do_not_clash),
 		cmocka_unit_test(placement_is_nothing_to_a_keeper),
 		cmocka_unit_test(whatever_stores_takes_a_lock),
+		cmocka_unit_test(another_guarded_disk_gives_another_lock_sum),
 		cmocka_unit_test(rules_across_packages),
 		cmocka_unit_test(arrays_become_resources),
 		cmocka_unit_test(sgconf_is_written_out),
