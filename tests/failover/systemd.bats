@@ -89,6 +89,7 @@ reboots() {
 	on a holdfast package stop sender
 	on a touch /run/go
 	eventually on a test -s /run/7001.end -a -s /run/7002.end
+	on a rm /run/go
 	on a systemctl stop other
 	on a holdfast package remove sender --yes
 	[ "$(on a cat /run/7001.end /run/7002.end)" = $'reset\nall' ]
