@@ -71,6 +71,7 @@ void group_release(const char *name, pid_t pid);
 int group_looks_empty(const char *name);
 
 /* Is the group of version 2 with this id gone, or without a process? It may be any of this machine.
+ * One that cannot be read counts as having a process.
  * Where there are no such groups, each id is vacant. */
 int group_id_is_vacant(uint64_t id);
 

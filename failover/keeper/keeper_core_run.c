@@ -22,7 +22,7 @@ void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, co
 	if (!is_alive(core))
 		return;
 	core->run.failure = failure;
-	/* A start that has run nothing, as on a full /run, is worth no reset. */
+	/* A start or a promotion that has run nothing, as on a full /run, is worth no reset. */
 	core->run.is_spared = core->order.is_maintained || core->is_unprepared;
 	keep_word(core->run.why, "%s", why);
 	if (failure != FAILURE_SERVICE) {
