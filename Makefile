@@ -399,8 +399,9 @@ $(WATCHDOG_FAKE) $(addprefix $(B)/tests/,faulty_sync.so adapter_sg.so held_write
 
 UNIT_TESTS := $(patsubst %.c,$(B)/tests/%,$(notdir $(UNIT_SOURCES)))
 # Those that wait longest come first. So they run beside those that compute, and none is left alone at the end.
-LONG_SUITES := $(patsubst %,tests/%.bats,failover/by_hand failover/disks cluster/commands cluster/locks \
-	failover/systemd cluster/daemon watchdog/locks failover/detach cluster/returns)
+LONG_SUITES := $(patsubst %,tests/%.bats,failover/by_hand cluster/commands cluster/locks failover/systemd \
+	failover/disks failover/revoke failover/disk_names failover/late_writes cluster/daemon watchdog/locks \
+	failover/detach cluster/returns)
 SUITES := $(LONG_SUITES) $(filter-out $(LONG_SUITES), \
 	$(wildcard $(patsubst %,tests/%/*.bats,cluster failover watchdog lockd fence-agents cli model)))
 # With sanitizers: daemons, and who reads what others send. The rest runs the same code, or none in C.

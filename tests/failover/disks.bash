@@ -66,6 +66,9 @@ is_shut_out() { ! on "$1" dd if=/dev/zero of=/dev/shared/db count=1 oflag=direct
 revoke_ask() { on a "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock '{"op":"keep","name":"db","group":"g","wish":"revoke"}'; }
 is_excluded() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"reservation\""; }
 
+# A real machine has one for each disk.
+device_node_make() { on "$1" sh -c 'at=/dev/loop$(stat -Lc %Lr /dev/shared/db); touch $at; mount --bind /dev/shared/db $at'; }
+
 nothing_is_lost() {
 	sort acknowledged >promised
 	[ -z "$(on "$1" sort /run/db/rows | comm -13 - promised)" ]
