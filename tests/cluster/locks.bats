@@ -152,11 +152,14 @@ teardown() { locks_teardown; }
 
 @test "a member that lacks the log takes no lock by its old file" {
 	cluster 2 --set 'MEMBER_TIMEOUT 3s'
-	on b iptables -A INPUT -p udp -m length --length 1000: -j DROP
+	# Either may be the coordinator, which gets the file by TCP.
+	for node in a b; do on "$node" iptables -A INPUT -p udp -m length --length 1000: -j DROP; done
 	apply "1a $(printf '# %0100d\\n' {1..20})"
-	await b '.replicas == ["a"] and (.config.in_force | not)'
-	want b db
-	says b db 'lacks a part of the log'
+	await a '.replicas | length == 1'
+	node=$(status_of a '(.members - .replicas)[0]')
+	await "$node" '(.replicas | length == 1) and (.config.in_force | not)'
+	want "$node" db
+	says "$node" db 'lacks a part of the log'
 }
 
 @test "no lease is told while lockd is not attached, and no waiver counts from other lock disks" {
