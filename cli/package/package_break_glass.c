@@ -68,8 +68,8 @@ static int file_load(const char *name, char text[PACKAGE_TEXT_MAX], struct packa
 }
 
 /* Does it need `base` on its node, however indirectly? `seen` has the packages that were followed.
- * One without a file here cannot be followed. */
-static int rests_on(const struct package *package, const char *base, json_t *seen)
+ * Returns 1, 0, or a negative rc where the file of one of them cannot be read (S1). */
+static int rests_on(const struct package *package, const char *base, json_t *seen, struct err *err)
 {
 	int does = package_runs_with(package, base);
 
@@ -84,9 +84,10 @@ static int rests_on(const struct package *package, const char *base, json_t *see
 			continue;
 		json_object_set_new(seen, name, json_true());
 		next = malloc(sizeof *next);
-		does = !next ||
-		       (file_load(name, next->text, &next->package, &(struct err){ 0 }) == 0 &&
-			rests_on(&next->package, base, seen));
+		if (!next)
+			return err_set(err, RC_INTERNAL, NULL, "out of memory");
+		does = file_load(name, next->text, &next->package, err)
+			       ?: rests_on(&next->package, base, seen, err);
 		free(next);
 	}
 	return does;
@@ -99,8 +100,13 @@ static int disks_check(struct admin *admin, const struct package *package)
 		const char *lock = applied.conf.guards[g].lock;
 		json_auto_t *seen = json_object();
 		struct keeper_report report;
+		const int needs = strcmp(lock, package->name)
+					  ? rests_on(package, lock, seen, &admin->err)
+					  : 0;
 
-		if (strcmp(lock, package->name) == 0 || !rests_on(package, lock, seen))
+		if (needs < 0)
+			return needs;
+		if (!needs)
 			continue;
 		if (keeper_read(lock, &report, NULL) ||
 		    (report.state != COPY_RUNNING && report.state != COPY_DETACHED))

@@ -178,6 +178,11 @@ load disks
 	on a cmhaltcl -f
 	run -1 on a holdfast package break-glass -y web </dev/null
 	[[ $output == *'web needs db here'* ]]
+	chmod o+w "$NODES/a/state/packages/app.conf"
+	run ! on a holdfast package break-glass -y web </dev/null
+	[[ $output == *app.conf* ]]
+	run ! on a pgrep -xf 'sleep 902'
+	chmod o-w "$NODES/a/state/packages/app.conf"
 	on a holdfast package break-glass -y --trust-disks db </dev/null
 	{ asked 'this risk' && on a holdfast package give-back --stop db >&2 && echo y; } |
 		typed_into a 'holdfast package break-glass app'
