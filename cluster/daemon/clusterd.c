@@ -49,7 +49,8 @@ static struct {
 
 static const struct option_row rows[] = {
 	{ "socket", 0, "PATH",
-	  "listen here; default: $HOLDFAST_CLUSTERD_SOCKET, else /run/holdfast/clusterd.sock",
+	  "listen at this absolute path; default: $HOLDFAST_CLUSTERD_SOCKET, else "
+	  "/run/holdfast/clusterd.sock",
 	  .text = &clusterd.socket },
 	{ "halted", 0, NULL, "after a boot, wait for cmrunnode instead of joining",
 	  .flag = &given.halted },
