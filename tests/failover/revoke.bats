@@ -76,8 +76,9 @@ mount_follows() {
 	exec {user}<"/proc/$(pgrep -nf "tail -f $PWD/story")/root/run/db/image"
 }
 
+# Each step of such a stop waits for the user, so on a busy machine they take more than a minute.
 is_blocked_with_its_disks() {
-	eventually db_says a '.nodes[0].state == "blocked" or .nodes[0].revoked'
+	PATIENCE=240 eventually db_says a '.nodes[0].state == "blocked" or .nodes[0].revoked'
 	[ -z "${user-}" ] || exec {user}<&-
 	! grep 'takes the disks away' db.log
 }
