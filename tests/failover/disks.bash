@@ -67,6 +67,7 @@ revoke_ask() { on a "$HOLDFAST_BUILD/tests/daemon_ask" /run/holdfast/lockd.sock 
 is_excluded() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"reservation\""; }
 
 # A real machine has one for each disk.
+# shellcheck disable=SC2016 # for another shell
 device_node_make() { on "$1" sh -c 'at=/dev/loop$(stat -Lc %Lr /dev/shared/db); touch $at; mount --bind /dev/shared/db $at'; }
 
 nothing_is_lost() {

@@ -370,7 +370,7 @@ load disks
 
 @test "a keeper that cannot read its disks for a tag still stops when it is told to" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
-	local uuid node
+	local uuid
 	uuid=$(on a blkid -c /dev/null -o value -s UUID /dev/shared/db)
 	device_node_make a
 	device_node_make b
