@@ -29,7 +29,7 @@ enum mounts_search {
 	MOUNTS_OPEN,   /* descriptors, bound sockets, folder, root and program */
 	MOUNTS_MAPPED, /* memory maps, and who waits in the open of a FIFO */
 	MOUNTS_COMING, /* those who come meanwhile: by the barrier; with SIGKILL */
-	MOUNTS_HIDDEN, /* threads, and users who hold files that cannot be seen; it may hit a bystander */
+	MOUNTS_HIDDEN, /* threads, sleeping calls, and users who hold files that cannot be seen; it may hit a bystander */
 };
 
 /* For a file system that has other mounts, which must stay. A container may have another of its folders on the same path. */

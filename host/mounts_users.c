@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <linux/sockios.h>
 #include <linux/un.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 #include <sys/ioctl.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
+#include <sys/ptrace.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -290,8 +292,53 @@ static int waits_to_open(const struct mounts *mounts, pid_t pid, int is_barred)
 	return found;
 }
 
+/* Does it wait for input, a connection or a lock? After an interruption the kernel repeats these calls. */
+static int sleeps_on_descriptor(pid_t thread)
+{
+	static const long calls[] = {
+		SYS_read,     SYS_readv,    SYS_accept4, SYS_recvfrom,
+		SYS_recvmsg,  SYS_recvmmsg, SYS_splice,	 SYS_ppoll,
+		SYS_pselect6, SYS_flock,    SYS_fcntl,	 SYS_restart_syscall,
+#ifdef SYS_accept
+		SYS_accept,
+#endif
+#ifdef SYS_poll
+		SYS_poll,     SYS_select,
+#endif
+	};
+	char path[64], text[256], *rest;
+	int found = 0;
+	long call;
+
+	snprintf(path, sizeof path, "/proc/%d/syscall", (int)thread);
+	if (file_read(path, text, sizeof text) <= 0)
+		return 0;
+	call = strtol(text, &rest, 10);
+	for (size_t i = 0; rest != text && i < sizeof calls / sizeof calls[0]; i++)
+		found |= call == calls[i];
+	return found;
+}
+
+/* Such a call keeps its file after another thread has closed the descriptor, and /proc does not tell which file that is.
+ * An interrupted call lets go of it. The thread goes on when its tracer ends. One in real time, as in watchdogd, is not held up. */
+static void sleeper_interrupt(pid_t thread)
+{
+	struct sched_param scheduled;
+	pid_t child;
+
+	if (sched_getparam(thread, &scheduled) || scheduled.sched_priority ||
+	    !sleeps_on_descriptor(thread))
+		return;
+	child = fork();
+	if (child == 0)
+		_exit(ptrace(PTRACE_SEIZE, thread, NULL, NULL) ||
+		      ptrace(PTRACE_INTERRUPT, thread, NULL, NULL));
+	if (child > 0)
+		process_child_wait(child, REACTION_MS);
+}
+
 /* A thread may have a folder and descriptors of its own. The first one shows no map once it has ended, so the last is asked.
- * Root's daemons are not suspected of hiding a file. */
+ * Root's daemons are not suspected of hiding a file. This also interrupts the threads that sleep on a descriptor. */
 static int may_use_in_secret(const struct mounts *mounts, pid_t pid, uid_t uid)
 {
 	const struct dirent *entry;
@@ -307,11 +354,13 @@ static int may_use_in_secret(const struct mounts *mounts, pid_t pid, uid_t uid)
 	while (!found && (entry = readdir(threads))) {
 		const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
 
-		if (thread)
-			last = thread;
-		found = thread && (uses_openly(mounts, thread) ||
-				   (uid != 0 && (sleeps_for_fifo(thread) ||
-						 has_open(mounts, thread, hides_files))));
+		if (!thread)
+			continue;
+		last = thread;
+		sleeper_interrupt(thread);
+		found = uses_openly(mounts, thread) ||
+			(uid != 0 &&
+			 (sleeps_for_fifo(thread) || has_open(mounts, thread, hides_files)));
 	}
 	closedir(threads);
 	return found || (last != pid && has_mapped(mounts, last));

@@ -87,6 +87,47 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	inside kill "$(inside cat "$U/bystander")"
 }
 
+@test "nor does a thread that sleeps on a descriptor which another has closed; nobody is killed for that" {
+	folders
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
+	await 'running*'
+	cat >"$T/sleepers.py" <<-'EOF'
+		import os, select, socket, sys, threading, time
+		name, told = f"{sys.argv[1]}/{os.getuid()}", f"{sys.argv[2]}/{os.getuid()}"
+		def sleeps(call, *arguments):
+		    thread = threading.Thread(target=call, args=arguments)
+		    thread.start()
+		    while not any(word in open(f"/proc/self/task/{thread.native_id}/wchan").read()
+		                  for word in ("wait_for_more_packets", "pipe_read", "poll", "select")):
+		        time.sleep(0.01)
+		os.mkfifo(told + ".fifo")
+		sleeps(lambda fd: open(told + ".got", "wb", 0).write(os.read(fd, 99)), os.open(told + ".fifo", os.O_RDWR))
+		server = socket.socket(socket.AF_UNIX)
+		server.bind(name + ".socket")
+		server.listen()
+		sleeps(server.accept)
+		os.mkfifo(name + ".fifo")
+		read, selected = (os.open(name + ".fifo", os.O_RDWR) for _ in "ab")
+		sleeps(os.read, read, 1)
+		sleeps(select.select, [selected], [], [])
+		server.close()
+		os.close(selected)
+		os.dup2(os.pipe()[0], read)  # that number is in use again
+		open(told + ".ready", "w")
+		time.sleep(900)
+	EOF
+	inside setsid -f /usr/bin/python3 -S - "$R" "$U" <"$T/sleepers.py" >/dev/null 2>&1 3>&-
+	as_user setsid -f /usr/bin/python3 -S - "$R" "$U" <"$T/sleepers.py" >/dev/null 2>&1 3>&-
+	eventually inside ls "$U"/{0,65534}.ready
+	ask tell halted
+	await '@(halted|blocked)*'
+	run ! inside grep " $R " /proc/self/mountinfo
+	for uid in 0 65534; do
+		inside timeout 60 tee "$U/$uid.fifo" <<<message
+		eventually inside grep message "$U/$uid.got"
+	done
+}
+
 # loops FOLDER: each starts the next user of the folder as soon as the last has ended, until $U/end is there
 loops() {
 	as_user bash -c 'for n in 1 2 3; do
