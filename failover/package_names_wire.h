@@ -65,7 +65,7 @@ struct package_row {
 	uint32_t least, most;
 	int begins;	    /* a new one of its part */
 	int is_needed;	    /* by each of its part */
-	int only_places;    /* a keeper does not look at it */
+	int only_places;    /* no keeper acts on it, so a change counts at once */
 	const char *former; /* its name in a legacy file */
 };
 

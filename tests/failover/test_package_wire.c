@@ -161,6 +161,9 @@ static void placement_is_nothing_to_a_keeper(void **)
 	assert_int_equal(
 		read_as(&p, "p", "vg v") || read_as(&q, "p", "priority 3\nvg v\nip_wait AUTO"), 0);
 	assert_true(package_runs_same(&p, &q));
+	assert_int_equal(
+		read_as(&q, "p", "node_fail_fast_enabled yes\nhalt_failure_policy block\nvg v"), 0);
+	assert_true(package_runs_same(&p, &q));
 }
 
 #define AGENT(name) "agent_name x\nagent_type ocf:heartbeat:" name "\nagent_parameter "
