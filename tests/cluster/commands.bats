@@ -387,6 +387,10 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	run -1 on b holdfast cluster override <<<a
 	[[ $output == *"b hears node 3 from 10.13."* ]]
 	[[ $(nodes ask b override '"declared_off":["a"]') == *"b hears node 3"* ]]
+	printf '%s\n' 'package_name web' 'node_name b' | install -Dm 600 /dev/stdin "$NODES/b/state/packages/web.conf"
+	run -1 on b holdfast package break-glass -y web <<<a
+	[[ $output == *"b hears node 3 from 10.13."* ]]
+	rm "$NODES/b/state/packages/web.conf"
 	# As if c had got the number of a node that was removed.
 	sed -E 's/(10\.13\.[12]\.)3$/\199/' "$NODES/c/state/cluster.conf" >"$NODES/b/state/cluster.conf"
 	nodes restart b clusterd
