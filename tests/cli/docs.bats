@@ -25,12 +25,6 @@ setup() {
 	for name in $(grep -ohE '`[a-z][a-z0-9_.-]*/[a-z0-9_./-]*`' "$design" CONTRIBUTING.md README.md | tr -d '`' | sort -u); do
 		[[ $name == build/* || -e $name ]] || missing+=("$name")
 	done
-	for name in $(grep -ohE '\]\([^)#:]+\)' "$design" | tr -d '()]'); do
-		[ -e "docs/$name" ] || missing+=("docs/$name")
-	done
-	for name in $(grep -ohE '\]\([^)#:]+\)' CONTRIBUTING.md | tr -d '()]'); do
-		[ -e "$name" ] || missing+=("$name")
-	done
 	printf '%s\n' "${missing[@]}"
 	[ "${#missing[@]}" -eq 0 ]
 }

@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# readme.bats - the README is true: its transcript is what the demo prints, its commands run, its
-# configuration is one.
+# readme.bats - the README and the guides are true: their transcripts are what the demo prints, their
+# commands run, their configuration is valid, and their links lead somewhere.
 
 bats_require_minimum_version 1.5.0
 
@@ -14,6 +14,7 @@ teardown() { nodes_teardown; }
 setup() {
 	root=$BATS_TEST_DIRNAME/../..
 	readme=$root/README.md
+	docs=$root/docs
 	PATH=$HOLDFAST_BIN:$PATH
 }
 
@@ -23,23 +24,23 @@ normalise() {
 		-e 's/since [0-9]+/since N/; s/[0-9]+ (rows|writers)/N \1/g; s/ +/ /g'
 }
 
-# The fenced blocks of language $1, one after the other.
+# blocks LANGUAGE FILE...: the fenced blocks of that language, one after the other
 blocks() {
-	awk -v open="^\`\`\`$1\$" '/^```/ { if (on) { on = 0; next } if ($0 ~ open) { on = 1; next } } on' "$readme"
+	awk -v open="^\`\`\`$1\$" '/^```/ { if (on) { on = 0; next } if ($0 ~ open) { on = 1; next } } on' "${@:2}"
 }
 
 @test "the transcript is what the demo prints" {
-	blocks console | normalise >"$BATS_TEST_TMPDIR/readme"
+	blocks console "$docs/fencing.md" | normalise >"$BATS_TEST_TMPDIR/readme"
 	(cd "$root" && DEMO_PROFILE=default tests/demo/demo.sh) 3>&- | sed 1d | normalise >"$BATS_TEST_TMPDIR/demo"
 	cd "$BATS_TEST_TMPDIR"
 	cat demo
 	sed -E '/^# (Machines a and b|Skipped)/,$d' demo | sed '$d' | diff readme -
 	! grep '^# Skipped' demo || skip "no cluster can be made here"
 	needs_database
-	# The lines of two machines race, so only their presence counts. Which proof comes first depends on the load.
-	blocks shell-session | normalise | grep -v ^TIME >excerpt
+	# The lines of two machines race, so only their presence counts.
+	blocks shell-session "$readme" | normalise >excerpt
 	# Either node may win the split. The README tells the story in which a does.
-	! grep -q '^b\$ holdfast explain' demo || sed -i '/the network between them fails/q' excerpt
+	! grep -q '^b\$ holdfast explain' demo || sed -i '/the network between them fails/{n;d}' excerpt
 	[ -s excerpt ]
 	diff /dev/null <(grep -Fxv -f demo excerpt)
 }
@@ -61,7 +62,7 @@ blocks() {
 	on a holdfast lock run db -- sh -ec 'mount /dev/shared/db /run/db
 		for file in postmaster.pid .s.PGSQL.5432.lock; do install -o postgres /run/clash /run/db/pg/$file; done
 		umount /run/db'
-	blocks bash | sed 's,/dev/mapper/data,/dev/shared/db,g; s,/srv/,/run/,g; s,10\.0\.0\.,10.13.1.,' >commands
+	blocks bash "$docs/service.md" | sed 's,/dev/mapper/data,/dev/shared/db,g; s,/srv/,/run/,g; s,10\.0\.0\.,10.13.1.,' >commands
 	# Debian's own instance has this port.
 	on b sh -c 'socat TCP4-LISTEN:5432,bind=127.0.0.1,reuseaddr - </dev/null >/dev/null 2>&1 3>&- &'
 	on a bash -ex commands
@@ -73,9 +74,10 @@ blocks() {
 	[[ $output == *'/dev/shared/db may stay reserved'* ]]
 }
 
-@test "the commands of the tour run" {
+@test "the commands for make shell run" {
 	# shellcheck disable=SC2016 # for that shell
-	{ printf 'set -ex\ncd %q\nexport HOME=$PWD TMPDIR=$PWD/tmp\nmkdir -m 1777 tmp\n' "$BATS_TEST_TMPDIR" && blocks sh; } >"$BATS_TEST_TMPDIR/commands"
+	{ printf 'set -ex\ncd %q\nexport HOME=$PWD TMPDIR=$PWD/tmp\nmkdir -m 1777 tmp\n' "$BATS_TEST_TMPDIR" &&
+		blocks sh "$docs/fencing.md" "$docs/standalone.md"; } >"$BATS_TEST_TMPDIR/commands"
 	[ "$(wc -l <"$BATS_TEST_TMPDIR/commands")" -gt 2 ]
 	run -0 "$root/tests/demo/shell.sh" <"$BATS_TEST_TMPDIR/commands"
 	[[ $output != *"does not run"* && ! -e $BATS_TEST_TMPDIR/key && ! -e $BATS_TEST_TMPDIR/plugs ]]
@@ -115,7 +117,7 @@ blocks() {
 }
 
 @test "the configuration is one" {
-	blocks conf >"$BATS_TEST_TMPDIR/conf"
+	blocks conf "$docs/fencing.md" >"$BATS_TEST_TMPDIR/conf"
 	chmod 600 "$BATS_TEST_TMPDIR/conf"
 	run -0 holdfast fence -c "$BATS_TEST_TMPDIR/conf" list
 	[[ $output == *node1* ]]
@@ -126,7 +128,7 @@ blocks() {
 	# The manual's example ends with its literal block.
 	sed -n '/^FENCE_DEVICE/,/^\.Ed/{/^\.Ed/d;p}' "$root/docs/man/holdfast.conf.5" >"$BATS_TEST_TMPDIR/manual.conf"
 	cp "$root/docs/examples/two-node.conf" "$BATS_TEST_TMPDIR"
-	blocks conf >"$BATS_TEST_TMPDIR/readme.conf"
+	blocks conf "$docs/fencing.md" >"$BATS_TEST_TMPDIR/guide.conf"
 	for example in "$BATS_TEST_TMPDIR"/*.conf; do
 		chmod 600 "$example"
 		run -0 env HOLDFAST_AGENT_PATH="$HOLDFAST_BIN" holdfast fence off -c "$example" --all --dry-run
@@ -140,9 +142,21 @@ blocks() {
 	run ! grep -nE '^[A-Z]{4,}$' "$readme"
 }
 
-@test "every file that the README names is there" {
-	local file
-	for file in $(grep -oE '\]\([^)#]+\)' "$readme" | tr -d '()]'); do
-		[[ $file == http* ]] || [ -e "$root/$file" ]
+# anchors FILE: the anchors that GitHub makes of its headings
+anchors() {
+	awk '/^```/ { code = !code } !code && sub(/^#+ /, "")' "$1" | sed -E 's/[^[:alnum:] _-]//g; s/ /-/g; s/.*/\L&/'
+}
+
+@test "every link of the README and the guides leads to a file, and to a heading in it" {
+	local page link file dead=()
+	for page in "$root"/*.md "$docs"/*.md; do
+		while read -r link; do
+			file=${page%/*}/${link%%#*}
+			[[ $link != \#* ]] || file=$page
+			[ -e "$file" ] && { [[ $link != *\#* ]] || grep -qxF -- "${link#*#}" <(anchors "$file"); } ||
+				dead+=("${page#"$root/"}: $link")
+		done < <(grep -oP '\]\(\K[^): ]+(?=\))' "$page")
 	done
+	printf '%s\n' "${dead[@]}"
+	[ "${#dead[@]}" -eq 0 ]
 }

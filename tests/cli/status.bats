@@ -171,14 +171,14 @@ canned() {
 	grep -q "more: holdfast status" screen
 }
 
-@test "the transcript of the README is what it prints" {
+@test "the transcript in docs/operating.md is what it prints" {
 	configure
 	holdfast fence test --all --for-real --yes
 	canned '.name = "node1" | .peers[0].name = "node2" | .locks[0] += {node_name: "node2", command: "postgres", since_s: 1}
 		| .disks[] |= (.url = "/dev/mapper/lock\(.disk)") | .disks[1].state = "hangs" | .guards[0].disks[0].disk = "/dev/mapper/db"'
 	# No watchdogd runs here.
 	timeless() { sed -E '/^watchdog/d; s/[0-9-]{10} [0-9:]{8}/TIME/'; }
-	diff <(awk '/^```/ { on = 0 } on; /^. holdfast status$/ { on = 1 }' "$here/../../README.md" | timeless) \
+	diff <(awk '/^```/ { on = 0 } on; /^. holdfast status$/ { on = 1 }' "$here/../../docs/operating.md" | timeless) \
 		<(holdfast status | timeless)
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# one_disk.bats - the README's recipe for two nodes with one disk: a partition for the lock, and one for the data.
+# one_disk.bats - the recipe of docs/setup.md for two nodes with one disk: a partition for the lock, and one for the data.
 
 bats_require_minimum_version 1.5.0
 load cluster
@@ -30,9 +30,9 @@ disk_attach() {
 	done
 }
 
-# recipe N: that line of the README, for these machines
+# recipe N: that line of the guide, for these machines
 recipe() {
-	grep -A2 '^    a\$ holdfast cluster create.*by-partlabel' "$root/README.md" |
+	grep -A2 '^    a\$ holdfast cluster create.*by-partlabel' "$root/docs/setup.md" |
 		sed -n "s,10\.0\.0\.,10.13.1.,g; s,/usr/share/holdfast,/run,; $1s/^    .. //p"
 }
 
