@@ -9,7 +9,8 @@
  * ---- Symbols ----
  *
  * L  lease: how long a client of watchdogd may stay silent (its deadline)
- * W  the device's timeout, as read back from its driver (WDIOC_GETTIMEOUT), never as asked for
+ * W  the device's timeout, as read back from its driver (WDIOC_GETTIMEOUT), never as asked for;
+ *    twice that for a device that may reset only at the second expiry (watch_profile.h)
  * g  grain: by how much the driver's seconds may be wrong, timing_grain_ms(W)
  * s  the moment that a client's last renewal counts from. It is the *submission* of the work that
  *    proves progress (S7), so the work itself may have taken any time.
@@ -57,8 +58,8 @@
  * One second covers all of this up to a W of 25 s. Beyond, g is 4 % of W, which covers 1.7 % and a
  * full second from W = 44 s on. No driver below that is known to have both a coarse tick and a slow timer.
  *
- * Some drivers do not keep what they tell: an iTCO took twice its timeout, and ib700 rounds odd ones
- * up. Only a trial shows it: `holdfast watchdog test --for-real`.
+ * Some drivers do not keep the timeout that they report: ib700 rounds odd ones up.
+ * Only a trial shows it: `holdfast watchdog test --for-real`.
  *
  * ---- A machine that was paused ----
  *

@@ -51,8 +51,8 @@ enum {
 
 struct watch_core_device {
 	enum watch_proof proof;
-	uint32_t timeout_ms;	/* as read back */
-	uint32_t pretimeout_ms; /* 0: none */
+	uint32_t timeout_ms;	/* the latest reset after a pet */
+	uint32_t pretimeout_ms; /* a panic or a reset may come so much earlier */
 	/* A pet failed. The device is petted on but no longer counts, even if later pets seem to
 	 * work: a driver that failed once may not know the state of its timer. It counts again
 	 * after a new start, which arms it and reads it back. */

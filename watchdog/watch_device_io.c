@@ -14,11 +14,11 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/reboot.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/text.h"
+#include "watchdog/client/watch_profile.h"
 #include "watchdog/client/watch_sysfs_io.h"
 #include "watchdog/watch_log_io.h"
 
@@ -49,13 +49,9 @@ static int write_judge(ssize_t done, ssize_t wanted)
 /* Its milliseconds fit into 32 bits, and so do all sums in which they are (base/timing.h). */
 enum { TIMEOUT_MAX_S = 86400 * 7 };
 
-/* The numbers of /dev/watchdog, the old name of the first: a driver from before the kernel's
- * watchdog core has no other, and sysfs knows nothing of it. */
-static int is_old_watchdog(const char *path)
+static const struct watch_profile *profile_of(const struct device *device)
 {
-	struct stat st;
-
-	return stat(path, &st) == 0 && S_ISCHR(st.st_mode) && watch_sysfs_is_old_name(st.st_rdev);
+	return watch_profile_find(device->facts.identity);
 }
 
 static int range_check(const struct device *device, const struct watch_sysfs *facts,
@@ -85,14 +81,6 @@ static int real_check(struct device *device, struct err *err)
 			err, RC_CONFIG,
 			"load the driver of the machine's watchdog (wdctl, dmesg), or softdog",
 			"%s: there is no such device", path);
-	if (rc == -ENODEV && is_old_watchdog(path)) {
-		log_line(
-			"%s: its driver tells nothing before it is opened: whether it can be "
-			"stopped again (nowayout) is not known; an orderly stop may end in a reset",
-			path);
-		device->facts.nowayout = 2;
-		return 0;
-	}
 	if (rc != 0)
 		return err_set(err, RC_CONFIG, "give a /dev/watchdogN, or file:PATH for a test",
 			       "%s: it is no watchdog (%s)", path, strerror(-rc));
@@ -154,11 +142,10 @@ static int governor_set(const struct device *device, struct err *err)
 		       path);
 }
 
-/* Has it magic close: is it left running when it is closed without the magic character? A driver
- * says so, but that of the BMC (ipmi_watchdog), which has it and tells no options at all. */
-static int has_magic_close(const struct device *device, uint32_t options)
+/* Does the device keep running when it is closed without the magic character? */
+static bool has_magic_close(const struct device *device, uint32_t options)
 {
-	return (options & WDIOF_MAGICCLOSE) || strcmp(device->facts.identity, "IPMI") == 0;
+	return (options & WDIOF_MAGICCLOSE) || profile_of(device)->hides_magic_close;
 }
 
 static int support_check(struct device *device, struct err *err)
@@ -182,7 +169,7 @@ static int support_check(struct device *device, struct err *err)
 	return 0;
 }
 
-/* The timeout that it has: what counts. */
+/* Read back the longest time from a pet to the reset. */
 static int timeout_get(struct device *device, int *have_s, struct err *err)
 {
 	if (ioctl(device->fd, WDIOC_GETTIMEOUT, have_s) != 0)
@@ -190,13 +177,16 @@ static int timeout_get(struct device *device, int *have_s, struct err *err)
 	if (*have_s <= 0 || *have_s > TIMEOUT_MAX_S)
 		return err_set(err, RC_PROTOCOL, "try another device or driver",
 			       "%s: it tells a timeout of %d s", device->facts.path, *have_s);
+	*have_s *= profile_of(device)->expiries;
 	device->facts.timeout_ms = (uint32_t)*have_s * 1000;
 	return 0;
 }
 
 static int timeout_set(struct device *device, struct err *err)
 {
-	int wish_s = (int)device->wish->timeout_s, have_s = wish_s;
+	const int expiries = profile_of(device)->expiries, wish_s = (int)device->wish->timeout_s;
+	const int driver_s = wish_s / expiries;
+	int have_s = driver_s;
 	int set_errno = ioctl(device->fd, WDIOC_SETTIMEOUT, &have_s) != 0 ? errno : 0;
 
 	/* What SETTIMEOUT puts into its argument is not what counts. */
@@ -204,11 +194,45 @@ static int timeout_set(struct device *device, struct err *err)
 
 	if (rc)
 		return rc;
-	if (have_s == wish_s || device->wish->accept_rounding)
+	if (have_s == driver_s * expiries || device->wish->accept_rounding)
 		return 0;
 	return err_set(err, RC_CONFIG, "give that as --timeout, or give --accept-rounding",
 		       "%s: asked for a timeout of %d s, it has %d s (%s)", device->facts.path,
 		       wish_s, have_s, set_errno ? strerror(set_errno) : "its driver rounds");
+}
+
+/* 0 if the device has none, or its driver does not know the call. */
+static int pretimeout_get_s(const struct device *device)
+{
+	int have_s = 0;
+
+	return ioctl(device->fd, WDIOC_GETPRETIMEOUT, &have_s) == 0 && have_s > 0 ? have_s : 0;
+}
+
+/* Some drivers start with a pretimeout: hpwdt panics 9 s before its timeout. It is cleared before the
+ * timeout is shortened, which would bring that panic closer. pretimeout_adopt() reads the result. */
+static void pretimeout_clear(const struct device *device)
+{
+	int none = 0;
+
+	if (pretimeout_get_s(device))
+		(void)ioctl(device->fd, WDIOC_SETPRETIMEOUT, &none);
+}
+
+/* If a pretimeout could not be cleared, the pets must come in time for it. */
+static int pretimeout_adopt(struct device *device, struct err *err)
+{
+	const int have_s = pretimeout_get_s(device);
+
+	if (have_s == 0)
+		return 0;
+	if ((uint32_t)have_s >= device->facts.timeout_ms / 1000)
+		return err_set(
+			err, RC_CONFIG, "give a longer --timeout",
+			"%s: its driver keeps a pretimeout of %d s, which leaves no time to pet it",
+			device->facts.path, have_s);
+	device->facts.pretimeout_ms = (uint32_t)have_s * 1000;
+	return 0;
 }
 
 static int pretimeout_set(struct device *device, struct err *err)
@@ -217,8 +241,6 @@ static int pretimeout_set(struct device *device, struct err *err)
 	uint32_t timeout_ms = device->facts.timeout_ms;
 	int timeout_s, rc;
 
-	if (wish_s == 0)
-		return 0;
 	if (ioctl(device->fd, WDIOC_SETPRETIMEOUT, &have_s) != 0)
 		return call_failed(device, "WDIOC_SETPRETIMEOUT", err);
 	if (ioctl(device->fd, WDIOC_GETPRETIMEOUT, &have_s) != 0)
@@ -263,10 +285,13 @@ static int real_open(struct device *device, struct err *err)
 		return err_set(err, RC_INTERNAL, errno == EACCES ? "run as root" : NULL,
 			       "%s: cannot open it: %s", device->facts.path, strerror(errno));
 	rc = support_check(device, err);
+	if (rc)
+		return rc;
+	pretimeout_clear(device);
+	rc = timeout_set(device, err);
 	if (rc == 0)
-		rc = timeout_set(device, err);
-	if (rc == 0)
-		rc = pretimeout_set(device, err);
+		rc = device->wish->pretimeout_s ? pretimeout_set(device, err)
+						: pretimeout_adopt(device, err);
 	if (rc == 0 && (errno = device->adapter->pet(device)) != 0)
 		rc = call_failed(device, "pet", err);
 	return rc;
@@ -445,8 +470,8 @@ void device_look(struct device *device)
 		return;
 	if (facts->counting == 2)
 		facts->counting = 0;
-	/* It starts at the timeout. */
-	if (facts->left_ms < facts->timeout_ms)
+	/* It starts at the driver's timeout. */
+	if (facts->left_ms < facts->timeout_ms / (uint32_t)profile_of(device)->expiries)
 		facts->counting = 1;
 	if (facts->left_ms < facts->least_left_ms)
 		facts->least_left_ms = facts->left_ms;

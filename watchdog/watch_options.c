@@ -27,8 +27,8 @@ static struct watch_options given;
 
 static const struct option_row rows[] = {
 	{ "device", 0, "PATH",
-	  "/dev/watchdogN, up to 4 times; default: /dev/watchdog0; file:PATH for tests: writes "
-	  "lines there, protects nothing",
+	  "/dev/watchdogN, up to 4 times; default: /dev/watchdog0, else /dev/watchdog; file:PATH "
+	  "for tests: writes lines there, protects nothing",
 	  .list = given.devices, .count = &given.devices_count, .most = WATCH_CORE_DEVICES_MAX },
 	{ "timeout", 0, "SECONDS", "timeout of the devices", .number = &given.wish.timeout_s,
 	  .least = 1, .most = TIMEOUT_MOST_S },
@@ -87,8 +87,6 @@ static int devices_judge(struct watch_options *options, struct err *err)
 {
 	unsigned files = 0;
 
-	if (options->devices_count == 0)
-		options->devices[options->devices_count++] = "/dev/watchdog0";
 	for (unsigned i = 0; i < options->devices_count; i++) {
 		const char *device = options->devices[i];
 

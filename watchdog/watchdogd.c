@@ -15,6 +15,8 @@
 #include <unistd.h>
 
 #include "watchdog/client/notify_io.h"
+#include "watchdog/client/watch_profile.h"
+#include "watchdog/client/watch_sysfs_io.h"
 #include "watchdog/watch_log_io.h"
 #include "watchdog/watch_loop_io.h"
 #include "watchdog/watch_options.h"
@@ -86,11 +88,16 @@ static int serving_prepare(int listen_fd, const struct restart *former)
 	int fds[WATCH_CORE_DEVICES_MAX] = { 0 }, error;
 
 	for (size_t i = 0; i < config.devices_count; i++) {
+		const struct watch_device *facts = &devices[i].facts;
+
 		fds[i] = devices[i].fd;
 		config.devices[i] = (struct watch_core_device){
-			.proof = (enum watch_proof)devices[i].facts.proof,
-			.timeout_ms = devices[i].facts.timeout_ms,
-			.pretimeout_ms = devices[i].facts.pretimeout_ms,
+			.proof = (enum watch_proof)facts->proof,
+			.timeout_ms = facts->timeout_ms,
+			.pretimeout_ms = facts->timeout_ms -
+					 watch_profile_earliest_ms(facts->identity,
+								   facts->timeout_ms,
+								   facts->pretimeout_ms),
 		};
 	}
 	/* From here on nothing may wait for whoever reads the log. */
@@ -265,6 +272,10 @@ int main(int argc, char **argv)
 		dprintf(STDOUT_FILENO, "%s", text);
 		return 0;
 	}
+	if (options.devices_count == 0)
+		options.devices[options.devices_count++] = watch_sysfs_has_legacy(nullptr)
+								   ? WATCH_LEGACY_PATH
+								   : "/dev/watchdog0";
 	if (options.check)
 		return devices_prepare();
 	process_signals_set(loop_signal);

@@ -56,6 +56,7 @@
 #include "host/json.h"
 #include "host/machine.h"
 #include "host/trust.h"
+#include "watchdog/client/watch_profile.h"
 
 #define RECORD_VERSION 1
 #define NS_PER_MS INT64_C(1000000)
@@ -228,7 +229,8 @@ static int64_t soonest_ms(const struct watchdog_view *view)
 
 	for (size_t i = 0; i < view->devices_count; i++) {
 		const struct watch_device *device = &view->devices[i];
-		int64_t ms = (int64_t)device->timeout_ms - device->pretimeout_ms;
+		int64_t ms = watch_profile_earliest_ms(device->identity, device->timeout_ms,
+						       device->pretimeout_ms);
 
 		if (!device->failed && device->proof != WATCH_PROOF_NONE && ms < soonest)
 			soonest = ms;

@@ -72,7 +72,7 @@ query() { HOLDFAST_SYSFS=$tree holdfast query "$@"; }
 	run -0 query
 	[[ $output == *softdog*"dies with it"*"Recommended: watchdogd --device /dev/watchdog1"* ]]
 	[[ $output == *"Only software"* ]]
-	put 2 dev 10:202 identity "iTCO_wdt" nowayout 1 timeout 30 min_timeout 20 max_timeout 613 \
+	put 2 dev 10:202 identity "iTCO_wdt" nowayout 1 timeout 30 min_timeout 10 max_timeout 613 \
 		state inactive
 	run -0 query
 	[[ $output == *"Recommended: watchdogd --device /dev/watchdog2 --timeout 20 --accept-nowayout" ]]

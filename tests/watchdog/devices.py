@@ -37,6 +37,11 @@ DEFAULTS = {
     "governors": "noop panic",
     "bootstatus": "0",
     "room": "0",  # a pretimeout makes the timeout longer by so much
+    "pretimeout": "0",  # the driver's default; only a timeout that is no longer clears it
+    "clears": "yes",  # no: nothing clears the pretimeout
+    "expiries": "1",  # it fires when its timeout has run out so many times
+    "takes_from": "0",  # SETTIMEOUT refuses less, although sysfs does not report that
+    "legacy": "no",  # yes: a misc device, /dev/watchdog alone, that /sys/class/watchdog lacks
 }
 
 directory, sysfs = sys.argv[1:3]
@@ -63,12 +68,17 @@ class Device:
         with open(os.path.join(directory, name)) as lines:
             self.config.update(line.strip().split("=", 1) for line in lines if "=" in line)
         self.timeout = int(self.config["timeout"])
-        self.pretimeout = 0
+        self.pretimeout = int(self.config["pretimeout"])
+        self.expiries = int(self.config["expiries"])
         self.pets = 0
         self.petted = None  # None: it does not run
         self.fired = self.warned = self.allowed = False
         self.holder = None
         self.folder = os.path.join(sysfs, "class", "watchdog", name)
+        if self.number == 0:
+            os.makedirs(os.path.join(sysfs, "class", "misc", "watchdog"), exist_ok=True)
+        if self.config["legacy"] == "yes":
+            self.folder = os.path.join(directory, "legacy")
         os.makedirs(os.path.join(self.folder, "device", "driver"))
         os.symlink("/module/" + self.config["driver"],
                    os.path.join(self.folder, "device", "driver", "module"))
@@ -104,7 +114,7 @@ class Device:
     def ends(self):
         if self.petted is None or self.fired or self.config["counts"] == "no":
             return []
-        ends = [self.petted + self.timeout * 10**9]
+        ends = [self.petted + self.expiries * self.timeout * 10**9]
         if self.pretimeout and not self.warned:
             ends.append(self.petted + (self.timeout - self.pretimeout) * 10**9)
         return ends
@@ -117,7 +127,7 @@ class Device:
                 moment >= self.petted + (self.timeout - self.pretimeout) * 10**9:
             self.warned = True
             self.say("pretimeout %d" % moment)
-        if moment >= self.petted + self.timeout * 10**9:
+        if moment >= self.petted + self.expiries * self.timeout * 10**9:
             self.fired = True
             self.say("fired %d" % moment)
 
@@ -178,9 +188,13 @@ class Device:
                 raise Refused(errno.EOPNOTSUPP)
             if not int(self.config["min"]) <= value <= int(self.config["max"]):
                 raise Refused(errno.EINVAL)
+            if value < int(self.config["takes_from"]):
+                raise Refused(errno.EINVAL)
             step = int(self.config["round"])
             self.timeout = (value + step - 1) // step * step
             self.say("set %d -> %d" % (value, self.timeout))
+            if self.timeout <= self.pretimeout and self.config["clears"] == "yes":
+                self.pretimeout = 0
             self.restart()
             self.tell_state()
             return self.timeout
@@ -195,8 +209,10 @@ class Device:
             self.say("left %d" % left)
             return left
         elif call == "setpretimeout":
+            if self.config["clears"] == "no":
+                raise Refused(errno.EOPNOTSUPP)
             self.pretimeout = value
-            self.timeout += int(self.config["room"])
+            self.timeout += int(self.config["room"]) if value else 0
             self.say("pretimeout set %d" % value)
             self.tell_state()
         elif call == "getpretimeout":

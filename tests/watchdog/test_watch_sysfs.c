@@ -182,13 +182,42 @@ static void test_names_of_devices(void **)
 	assert_int_equal(watch_sysfs_number("/nonexistent", makedev(10, 130)), -ENODEV);
 }
 
+/* drivers/char/ipmi/ipmi_watchdog.c: a misc device, beside which the core numbers from 1. */
+static void test_legacy_driver(void **)
+{
+	struct watch_sysfs f[WATCH_SYSFS_DEVICES_MAX];
+	char ipmi_root[128];
+
+	put("../misc/watchdog/dev", "10:130\n");
+	assert_false(watch_sysfs_has_legacy(root)); /* it is the old name of watchdog0 */
+
+	snprintf(ipmi_root, sizeof ipmi_root, "%s/class/watchdog/ipmi", root);
+	put("ipmi/class/watchdog/watchdog1/identity", "iTCO_wdt\n");
+	put("ipmi/class/watchdog/watchdog1/timeout", "30\n");
+	put("ipmi/module/ipmi_watchdog/parameters/timeout", "10\n");
+	put("ipmi/module/ipmi_watchdog/parameters/pretimeout", "0\n");
+	put("ipmi/module/ipmi_watchdog/parameters/nowayout", "Y\n");
+	/* The module also loads on a machine without a BMC. */
+	assert_int_equal(watch_sysfs_list(ipmi_root, f, WATCH_SYSFS_DEVICES_MAX), 1);
+
+	put("ipmi/class/misc/watchdog/dev", "10:130\n");
+	assert_int_equal(watch_sysfs_list(ipmi_root, f, WATCH_SYSFS_DEVICES_MAX), 2);
+	assert_string_equal(f[0].path, "/dev/watchdog");
+	assert_string_equal(f[0].driver, "ipmi_watchdog");
+	assert_string_equal(f[0].identity, "IPMI");
+	assert_true(f[0].rdev == makedev(10, 130));
+	assert_int_equal(f[0].timeout_s, 10);
+	assert_int_equal(f[0].nowayout, 1);
+	assert_int_equal(f[1].timeout_s, 60);
+	assert_int_equal(f[1].min_s, 6);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_hardware),
-		cmocka_unit_test(test_software),
-		cmocka_unit_test(test_odd),
-		cmocka_unit_test(test_names_of_devices),
+		cmocka_unit_test(test_hardware),      cmocka_unit_test(test_software),
+		cmocka_unit_test(test_odd),	      cmocka_unit_test(test_names_of_devices),
+		cmocka_unit_test(test_legacy_driver),
 	};
 
 	return cmocka_run_group_tests(tests, tree_make, tree_remove);

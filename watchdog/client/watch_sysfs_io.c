@@ -8,12 +8,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+
+#include "watchdog/client/watch_profile.h"
 
 /* Of linux/miscdevice.h: /dev/watchdog is a misc device, whatever number its device has. */
 enum { MISC_MAJOR = 10, WATCHDOG_MINOR = 130 };
@@ -26,10 +29,13 @@ static const char *root_of(const char *root)
 	return root ? root : WATCH_SYSFS_ROOT;
 }
 
+/* A legacy device has no directory of its own, so its names start at the root. */
 static int attribute_path(char out[PATH_MAX], const char *root, int number, const char *name)
 {
-	int length = snprintf(out, PATH_MAX, "%s/class/watchdog/watchdog%d/%s", root_of(root),
-			      number, name);
+	const int length = number == WATCH_SYSFS_LEGACY
+				   ? snprintf(out, PATH_MAX, "%s/%s", root_of(root), name)
+				   : snprintf(out, PATH_MAX, "%s/class/watchdog/watchdog%d/%s",
+					      root_of(root), number, name);
 
 	return length > 0 && length < PATH_MAX ? 0 : -ENAMETOOLONG;
 }
@@ -124,6 +130,19 @@ static dev_t rdev_read(const char *root, int number)
 	return makedev((unsigned)high, (unsigned)low);
 }
 
+/* Turn the driver's seconds into the time until the reset. */
+static void profile_apply(struct watch_sysfs *facts)
+{
+	const struct watch_profile *profile = watch_profile_find(facts->identity);
+	int *const times[] = { &facts->timeout_s, &facts->min_s, &facts->max_s };
+
+	if (profile->min_s && facts->min_s < profile->min_s)
+		facts->min_s = profile->min_s;
+	for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)
+		if (*times[i] > 0 && ckd_mul(times[i], *times[i], profile->expiries))
+			*times[i] = WATCH_SYSFS_UNKNOWN;
+}
+
 static void number_read(const char *root, int number, struct watch_sysfs *facts)
 {
 	char state[16];
@@ -148,18 +167,76 @@ static void number_read(const char *root, int number, struct watch_sysfs *facts)
 	facts->timeout_s = attribute_int(root, number, "timeout");
 	facts->min_s = attribute_int(root, number, "min_timeout");
 	facts->max_s = attribute_int(root, number, "max_timeout");
+	profile_apply(facts);
 	facts->pretimeout_s = attribute_int(root, number, "pretimeout");
 	facts->left_s = attribute_int(root, number, "timeleft");
 	facts->options = attribute_number(root, number, "options", UINT32_MAX);
 	facts->boot_status = attribute_number(root, number, "bootstatus", UINT32_MAX);
 }
 
-static int number_exists(const char *root, int number)
+static bool attribute_exists(const char *root, int number, const char *name)
 {
 	char path[PATH_MAX];
 	struct stat st;
 
-	return attribute_path(path, root, number, ".") == 0 && stat(path, &st) == 0;
+	return attribute_path(path, root, number, name) == 0 && stat(path, &st) == 0;
+}
+
+static bool number_exists(const char *root, int number)
+{
+	return attribute_exists(root, number, ".");
+}
+
+/* The watchdog core gives /dev/watchdog to watchdog0. If a legacy driver has taken that name, the
+ * core numbers its devices from 1. */
+bool watch_sysfs_has_legacy(const char *root)
+{
+	return attribute_exists(root, WATCH_SYSFS_LEGACY, "class/misc/watchdog") &&
+	       !number_exists(root, 0);
+}
+
+static const char *parameter_name(char out[NAME_MAX], const char *module, const char *parameter)
+{
+	snprintf(out, NAME_MAX, "module/%s/parameters/%s", module, parameter);
+	return out;
+}
+
+static void legacy_read(const char *root, struct watch_sysfs *facts)
+{
+	constexpr int number = WATCH_SYSFS_LEGACY;
+	constexpr int unknown = WATCH_SYSFS_UNKNOWN;
+	char name[NAME_MAX], flag[4];
+
+	*facts = (struct watch_sysfs){
+		.number = number,
+		.rdev = makedev(MISC_MAJOR, WATCHDOG_MINOR),
+		.path = WATCH_LEGACY_PATH,
+		.nowayout = unknown,
+		.active = unknown,
+		.timeout_s = unknown,
+		.min_s = unknown,
+		.max_s = unknown,
+		.pretimeout_s = unknown,
+		.left_s = unknown,
+		.options = unknown,
+		.boot_status = unknown,
+	};
+	for (const struct watch_profile *row = watch_profiles; row->identity; row++) {
+		const char *module = row->legacy_module;
+
+		if (!module || !attribute_exists(root, number, parameter_name(name, module, ".")))
+			continue;
+		snprintf(facts->identity, sizeof facts->identity, "%s", row->identity);
+		snprintf(facts->driver, sizeof facts->driver, "%s", module);
+		facts->timeout_s = attribute_int(root, number,
+						 parameter_name(name, module, "timeout"));
+		facts->pretimeout_s = attribute_int(root, number,
+						    parameter_name(name, module, "pretimeout"));
+		attribute_text(root, number, parameter_name(name, module, "nowayout"), flag,
+			       sizeof flag);
+		facts->nowayout = flag[0] == 'Y' ? 1 : flag[0] == 'N' ? 0 : unknown;
+		return;
+	}
 }
 
 int watch_sysfs_is_old_name(dev_t rdev)
@@ -185,9 +262,12 @@ int watch_sysfs_read(const char *root, const char *path, struct watch_sysfs *fac
 	if (!S_ISCHR(st.st_mode))
 		return -ENODEV;
 	number = watch_sysfs_number(root, st.st_rdev);
-	if (number < 0)
+	if (number >= 0)
+		number_read(root, number, facts);
+	else if (watch_sysfs_is_old_name(st.st_rdev))
+		legacy_read(root, facts);
+	else
 		return number;
-	number_read(root, number, facts);
 	return 0;
 }
 
@@ -195,6 +275,8 @@ size_t watch_sysfs_list(const char *root, struct watch_sysfs *facts, size_t max)
 {
 	size_t count = 0;
 
+	if (max > 0 && watch_sysfs_has_legacy(root))
+		legacy_read(root, &facts[count++]);
 	for (int number = 0; number < WATCH_SYSFS_DEVICES_MAX && count < max; number++)
 		if (number_exists(root, number))
 			number_read(root, number, &facts[count++]);

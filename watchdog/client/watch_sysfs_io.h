@@ -4,7 +4,8 @@
  *
  * Callers: watchdogd before it opens a device, `holdfast watchdog query`. Opening starts many
  * watchdogs, and with "nowayout" they cannot be stopped. So the facts are read from
- * /sys/class/watchdog (kernel option WATCHDOG_SYSFS).
+ * /sys/class/watchdog (kernel option WATCHDOG_SYSFS). A legacy driver, which bypasses the kernel's
+ * watchdog core, is not listed there; watch_profile.h says where to find its facts.
  *
  * libc alone, no allocation. Nothing here opens a device, nothing is written.
  */
@@ -16,6 +17,7 @@
 #include <sys/types.h>
 
 #define WATCH_SYSFS_ROOT "/sys"
+#define WATCH_LEGACY_PATH "/dev/watchdog"
 
 /* What softdog calls itself, also where sysfs does not tell. */
 #define WATCH_SOFTDOG_IDENTITY "Software Watchdog"
@@ -23,6 +25,7 @@
 enum {
 	WATCH_SYSFS_DEVICES_MAX = 32, /* the kernel has no more (MAX_DOGS) */
 	WATCH_SYSFS_UNKNOWN = -1,     /* of the numbers below: the kernel does not tell */
+	WATCH_SYSFS_LEGACY = -1,      /* the number of the device of a legacy driver */
 };
 
 /* One device. Text is empty and a number WATCH_SYSFS_UNKNOWN where the kernel does not tell. */
@@ -37,7 +40,7 @@ struct watch_sysfs {
 	int nowayout;		     /* 1: once opened it cannot be stopped */
 	int active;		     /* 1: it runs: unpetted it will reset the machine */
 	int is_software;	     /* 1: a timer of this kernel (softdog); never unknown */
-	int timeout_s, min_s, max_s; /* max_s 0: the driver names none */
+	int timeout_s, min_s, max_s; /* until the reset (watch_profile.h); max_s 0: no limit */
 	int pretimeout_s;
 	int left_s;
 	int64_t options;     /* WDIOF_* bits of what it can do */
@@ -46,11 +49,14 @@ struct watch_sysfs {
 
 /* The facts of the device behind a path: /dev/watchdogN, /dev/watchdog (the old name of watchdog0),
  * or any other name of one of these. root: NULL for /sys. 0, or a negative errno: that of stat(2);
- * -ENODEV: the path is no watchdog that the kernel shows in sysfs. */
+ * -ENODEV: the path is no watchdog. */
 int watch_sysfs_read(const char *root, const char *path, struct watch_sysfs *facts);
 
 /* All devices of the machine, by number. Returns how many were written. */
 size_t watch_sysfs_list(const char *root, struct watch_sysfs *facts, size_t max);
+
+/* Does /dev/watchdog belong to a legacy driver? Then there is no /dev/watchdog0. */
+bool watch_sysfs_has_legacy(const char *root);
 
 /* Is it the number of /dev/watchdog, the old name of watchdog0? */
 int watch_sysfs_is_old_name(dev_t rdev);

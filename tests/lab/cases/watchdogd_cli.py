@@ -153,18 +153,13 @@ def for_real_fails(lab):
     lab.check(result.status == 1 and "FAILED" in result.out, "a later reset is no proof")
 
 
-@case("iTCO of qemu's q35 takes twice the timeout that it tells: the test for real finds out",
-      bound=120)
-def for_real_twice(lab):
-    """The chip resets when its timer ends for the second time; the driver of Linux 6.1 relies on
-    firmware that resets at the first."""
+@case("iTCO of qemu's q35 resets at the second expiry, and within the bound", bound=120)
+def second_expiry(lab):
     node = with_disk(lab, hardware=[], modules=["lpc_ich", "iTCO_wdt"],
                      devices=["-machine", "q35", "-global", "ICH9-LPC.noreboot=false",
                               "-bios", "bios-256k.bin"])
-    node.start("--timeout 6")
-    typist = Typist(node, "holdfast watchdog test --for-real")
-    typist.type("a")
-    ordered = node.daemon.wait_line("test 0").time
-    typist.wait("FAILED: this machine was not reset")
-    down = node.wait_down("hardware")
-    lab.measure("order to reset by iTCO, which tells 6 s", down - ordered)
+    node.start("--timeout 10")
+    db = node.client(deadline=2.0, every=0.5)
+    lab.check(db.bound == 2 + 10 + GRAIN, "the terms are those of the default timeout")
+    node.kill("KILL")
+    db.check_reset("hardware", "reset by the iTCO")

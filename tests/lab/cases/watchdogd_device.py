@@ -198,7 +198,9 @@ def pretimeout_refused(lab):
 def bmc(lab):
     node = Node(lab, hardware=[], modules=["ipmi_si", "ipmi_devintf", "ipmi_watchdog"], devices=[
         "-device", "ipmi-bmc-sim,id=bmc", "-device", "isa-ipmi-kcs,bmc=bmc"])
-    node.start("--device /dev/watchdog --timeout 3")
+    found = node.guest.run("holdfast watchdog query").out
+    lab.check("ipmi_watchdog" in found and "--device /dev/watchdog " in found, "query finds it")
+    node.start("--timeout 3")
     db = node.client(deadline=2.0, every=0.5)
     lab.check(db.bound == 2 + 3 + GRAIN, "the terms are of its 3 s")
     node.guest.stays_up(2 * 3)

@@ -166,6 +166,12 @@ int stat(const char *restrict path, struct stat *restrict st)
 
 	if (!name)
 		return REAL(stat_call, "stat")(path, st);
+	/* A legacy driver has only the old name. */
+	snprintf(config, sizeof config, "%.300s/legacy", dir ? dir : "/nonexistent");
+	if (strcmp(path, "/dev/watchdog0") == 0 && access(config, F_OK) == 0) {
+		errno = ENOENT;
+		return -1;
+	}
 	snprintf(config, sizeof config, "%.300s/%.100s", dir ? dir : "/nonexistent", name);
 	if (REAL(stat_call, "stat")(config, st) != 0)
 		return -1;
