@@ -48,6 +48,8 @@ enum {
 static struct lockd lockd;
 static uv_signal_t signals[3];
 static uv_timer_t restart;
+/* Whoever sent SIGTERM or SIGUSR1 waits for this process to exit. An exec would forget that. */
+static bool stop_is_wanted, restart_is_wanted;
 
 static int fail(const struct err *err)
 {
@@ -80,6 +82,8 @@ static void restart_try(uv_timer_t *)
 
 static void signalled(uv_signal_t *, int number)
 {
+	stop_is_wanted |= number != SIGUSR1;
+	restart_is_wanted = number == SIGUSR1;
 	if (number == SIGUSR1) {
 		daemon_log(DAEMON_INFO, "ends for a restart; the commands of its locks run on");
 		restart_try(&restart);
@@ -225,10 +229,12 @@ static int cluster_serve(char **words)
 	if (readlink("/proc/self/exe", program, PATH_MAX - 1) < 0)
 		snprintf(program, PATH_MAX, "%s", words[0]);
 	status = serve();
-	if (!lockd.is_restarting || lockd_cluster_is_deleted())
+	if (!lockd.is_restarting || stop_is_wanted || lockd_cluster_is_deleted())
 		return status;
 	if (disk_any_waits())
-		return lockd_heir_run(&lockd, program, words);
+		return lockd_heir_run(&lockd, program, words, restart_is_wanted);
+	if (restart_is_wanted)
+		return status;
 	lockd_state_close(&lockd);
 	execv(program, words);
 	err_set(&err, RC_INTERNAL, "start lockd again", "%.256s: %s", program, strerror(errno));

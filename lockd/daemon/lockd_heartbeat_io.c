@@ -559,7 +559,9 @@ void lockd_stop(struct lockd *lockd, const char *why)
 		return;
 	lockd->is_stopping = 1;
 	lockd_say(lockd, DAEMON_INFO, "stopping: %s", why);
-	notify_send("STOPPING=1");
+	/* systemd never takes STOPPING back, and fails the unit if the process is still there after
+	 * TimeoutStopSec. So a lockd that will execute itself anew must not send it. */
+	notify_send(lockd->is_restarting ? "STATUS=restarting" : "STOPPING=1");
 }
 
 static int parts_stop(struct lockd *lockd)

@@ -53,18 +53,21 @@ static void signals_pass(pid_t heir, int hangs)
 		kill(heir, SIGTERM);
 }
 
-int lockd_heir_run(struct lockd *lockd, const char *program, char **words)
+int lockd_heir_run(struct lockd *lockd, const char *program, char **words, bool has_restart_request)
 {
 	static const int numbers[] = { SIGTERM, SIGINT, SIGUSR1, SIGCHLD };
 	pid_t heir = 0;
 	int status;
 
+	restart_is_wanted = has_restart_request;
 	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
 		signal(numbers[i], signalled);
 	daemon_log(DAEMON_WARN, "a disk hangs in the kernel, so the next lockd runs as a child");
 	while (heir || !stop_is_wanted) {
 		const int hangs = disk_any_waits();
 
+		/* systemd listens to the main process only. */
+		notify_alive(clock_now());
 		if (!hangs)
 			lockd_state_close(lockd);
 		if (heir)

@@ -11,7 +11,9 @@
 
 #include "lockd/daemon/lockd.h"
 
-/* All of `lockd` is closed but its state. Returns the exit status. */
-int lockd_heir_run(struct lockd *lockd, const char *program, char **words);
+/* All of `lockd` is closed but its state. `has_restart_request`: SIGUSR1 has come already.
+ * Returns the exit status. */
+int lockd_heir_run(struct lockd *lockd, const char *program, char **words,
+		   bool has_restart_request);
 
 #endif
