@@ -5,7 +5,9 @@
  * A thread with a loop of its own checks and starts the program. So it has ordinary priority from its first
  * instruction, and may lie on a file system that hangs.
  */
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "cluster/events/events.h"
@@ -47,15 +49,29 @@ static void run_ended(void *arg, const struct child_result *result)
 			result->err_bytes ? ": " : "", result->err);
 }
 
+/* Every user can read the arguments. The cause in an event about the state of a package or of
+ * fencing may quote an agent, which can print a secret that we do not know and so cannot mask.
+ * Such a cause is left to stdin. */
+static void summary_make(const json_t *event, char summary[DAEMON_TEXT_BYTES])
+{
+	snprintf(summary, DAEMON_TEXT_BYTES, "%s", member_text(event, "text"));
+	char *cause = strstr(summary, ": ");
+
+	if (cause && json_object_get(event, "state") &&
+	    (member_is(event, "event", "package") || member_is(event, "event", "fence")))
+		*cause = '\0';
+}
+
 static void run_work(struct errand *errand)
 {
 	struct run *run = (struct run *)errand;
+	char summary[DAEMON_TEXT_BYTES];
 	const char *const args[] = { "-c",
 				     LAUNCH,
 				     program.path,
 				     member_text(run->event, "event"),
 				     member_text(run->event, "weight"),
-				     member_text(run->event, "text"),
+				     summary,
 				     NULL };
 	char line[EVENT_LINE_MAX + 1];
 	const size_t bytes = json_dumpb(run->event, line, EVENT_LINE_MAX, JSON_COMPACT);
@@ -64,6 +80,7 @@ static void run_work(struct errand *errand)
 				   .output_max = OUTPUT_BYTES,
 				   .deadline = mono_add_ms(clock_now(), RUN_MS) };
 
+	summary_make(run->event, summary);
 	if (bytes <= EVENT_LINE_MAX) {
 		line[bytes] = '\n';
 		spec.input = line;

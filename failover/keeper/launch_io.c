@@ -21,6 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/secret.h"
 #include "base/text.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "failover/client/awake_io.h"
@@ -238,15 +239,48 @@ pid_t launch_start(const struct launch *launch, struct err *err)
 
 #define LVM_WARNING "  WARNING: "
 
-/* The reason that an agent gives, or else the last line that is not indented. */
-static void last_words(int log, off_t from, char *words, size_t size)
+/* Mask the secrets of an agent's parameter, or of a pev_ variable. Those variables are where the
+ * manual tells admins to put secrets, so any value that is long enough counts as one. */
+static void variable_mask(char *copy, const char *text, size_t bytes, const char *variable)
 {
-	char text[2048], *rest = text;
+	constexpr size_t SHORTEST_SECRET = 4;
+	static const char parameter[] = "OCF_RESKEY_", own[] = "PEV_";
+	const bool is_own = strncmp(variable, own, strlen(own)) == 0;
+	const char *value = strchr(variable, '=');
+
+	if (!value || (!is_own && strncmp(variable, parameter, strlen(parameter)) != 0))
+		return;
+	const char *name = variable + strlen(is_own ? own : parameter);
+
+	if (secret_is_name(name, (size_t)(value - name)) ||
+	    (is_own && strlen(value + 1) >= SHORTEST_SECRET))
+		secret_mask(copy, text, bytes, value + 1, strlen(value + 1));
+	secret_mask_from(copy, text, bytes, value + 1);
+}
+
+/* What is quoted reaches events, the journal and the role MONITOR. The log keeps the original. */
+static void secrets_mask(char *copy, const char *text, size_t bytes, const struct launch *launch)
+{
+	for (char **variable = environ; *variable; variable++)
+		variable_mask(copy, text, bytes, *variable);
+	for (const char *const *word = launch->argv; *word; word++)
+		secret_mask_from(copy, text, bytes, *word);
+	secret_mask_from(copy, text, bytes, text);
+}
+
+/* The reason that an agent gives, or else the last line that is not indented. */
+static void last_words(const struct launch *launch, int log, off_t from, char *words, size_t size)
+{
+	char text[2048] = "", masked[sizeof text], *rest = masked;
 	const off_t tail = lseek(log, 0, SEEK_END) - (off_t)sizeof text + 1;
 	const ssize_t got = pread(log, text, sizeof text - 1, tail > from ? tail : from);
 	const char *line, *best = "";
 
-	text[got > 0 ? got : 0] = '\0';
+	memcpy(masked, text, sizeof text);
+	secrets_mask(masked, text, got > 0 ? (size_t)got : 0, launch);
+	/* The first line may begin in the middle of a secret. */
+	if (tail > from)
+		strsep(&rest, "\n");
 	while ((line = strsep(&rest, "\n"))) {
 		if (strncmp(line, OCF_REASON, strlen(OCF_REASON)) == 0) {
 			best = line + strlen(OCF_REASON);
@@ -297,7 +331,7 @@ int launch_run(const struct launch *launch, struct err *err)
 		close(out);
 	}
 	if (status && launch->is_quoted)
-		last_words(log, from, words, sizeof words);
+		last_words(launch, log, from, words, sizeof words);
 	close(log);
 	if (pid < 0)
 		return pid;

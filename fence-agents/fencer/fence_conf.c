@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/nearest.h"
+#include "base/secret.h"
 #include "fence-agents/fencer/fence_conf_parse.h"
 #include "host/trust.h"
 
@@ -215,39 +215,7 @@ long fence_conf_device(const struct fence_conf *conf, const char *name)
 
 int fence_kv_is_secret(const char *key)
 {
-	/* Names of things that are about a secret without being one. */
-	static const char *const harmless_endings[] = { "_file", "_script", "_path", "_prot",
-							"_type" };
-	static const char *const secret_parts[] = { "passw", "passphrase", "secret",
-						    "token", "community",  "credential" };
-	static const char *const secret_endings[] = { "key", "_kg", "_pass", "_pwd", "_pin" };
-	static const char *const secret_names[] = {
-		"pass", "pwd", "psw", "pw", "psk", "kg", "pin"
-	};
-	/* A slip in the name makes the value no less secret. */
-	static const char *const often_misspelt[] = { "password", "passwd", "passphrase",
-						      "community" };
-	char folded[64];
-	size_t i;
-
-	for (i = 0; key[i] && i + 1 < sizeof folded; i++)
-		folded[i] = key[i] == '-' ? '_'
-					  : (char)(key[i] | (key[i] >= 'A' && key[i] <= 'Z') << 5);
-	folded[i] = '\0';
-	for (i = 0; i < sizeof harmless_endings / sizeof *harmless_endings; i++)
-		if (fence_key_ends_with(folded, harmless_endings[i]))
-			return 0;
-	for (i = 0; i < sizeof secret_parts / sizeof *secret_parts; i++)
-		if (strstr(folded, secret_parts[i]))
-			return 1;
-	for (i = 0; i < sizeof secret_endings / sizeof *secret_endings; i++)
-		if (fence_key_ends_with(folded, secret_endings[i]))
-			return 1;
-	for (i = 0; i < sizeof secret_names / sizeof *secret_names; i++)
-		if (strcmp(folded, secret_names[i]) == 0)
-			return 1;
-	return nearest_find(folded, often_misspelt,
-			    sizeof often_misspelt / sizeof *often_misspelt) >= 0;
+	return secret_is_name(key, strlen(key));
 }
 
 int fence_key_equal(const char *a, const char *b)

@@ -98,6 +98,9 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 	chmod 755 program
 	cluster 2 --set "EVENT_PROGRAM $PWD/program" "${patient[@]}"
 	eventually grep -qsx 'quorum|info|b has quorum|b|0' told
+	# A cause may quote an agent, and every user can read the arguments.
+	nodes ask a package-tell '"events":[{"text":"package db has failed on a: hunter2","fields":{"state":"halted"}}]'
+	eventually grep -qsx 'package|info|package db has failed on a|a|0' told
 	chmod 777 program
 	nodes ask a pause '"node":"b","paused":true'
 	eventually shows b status 'EVENT_PROGRAM .*program'
