@@ -22,6 +22,7 @@ static struct cut {
 	struct takeover_action ask;  /* that the child serves */
 	struct takeover_action next; /* token 0: none waits */
 	int is_cutting;
+	bool owes_power; /* our command turned the lost node off, and it has no power back yet */
 	mono_t began_at;
 } cuts[VIEW_SLOTS];
 
@@ -62,11 +63,26 @@ static void on_done(void *arg, const struct child_result *result)
 		   *why = child_ended(cut, result);
 	int is_on = result->exit_status == 0;
 
+	/* An "on" that was ended for a new request is repeated after that request. */
+	cut->owes_power &= !is_on && cut->next.token;
 	clusterd_event(cut->daemon, "fence", is_on ? DAEMON_INFO : DAEMON_WARN,
 		       json_pack("{s:s, s:s, s:s}", "node", name, "means", "power", "state",
 				 is_on ? "powered on" : "left off"),
 		       "%s %s: %s", name,
 		       is_on ? "has power again" : "has to be switched on by hand", why);
+}
+
+/* An admin may have switched the machine off, or suspended the guest: "on" would resume it. */
+static void left_off_report(const struct cut *cut)
+{
+	const char *name = clusterd_name(cut->daemon, cut->ask.node);
+
+	clusterd_event(
+		cut->daemon, "fence", DAEMON_WARN,
+		json_pack("{s:s, s:s, s:s}", "node", name, "means", "power", "state", "left off"),
+		"%s stays off, because Holdfast did not turn it off; to start it, run "
+		"holdfast fence on %s",
+		name, name);
 }
 
 static void off_tell(struct cut *cut, int is_off, const char *why)
@@ -75,22 +91,26 @@ static void off_tell(struct cut *cut, int is_off, const char *why)
 	struct err err;
 
 	node_fence_done(daemon, &cut->ask, is_off ? PROOF_PROVEN : PROOF_NONE, why);
-	if (is_off && daemon->conf->powers_on && !cut->next.token &&
+	if (is_off && cut->owes_power && daemon->conf->powers_on && !cut->next.token &&
 	    child_begin(cut, "on", MONO_NEVER, on_done, &err))
 		clusterd_alarm(daemon, "power", &err);
 }
 
 static void off_done(void *arg, const struct child_result *result)
 {
-	const int is_off = result->exit_status == 0 ||
-			   result->exit_status == POWER_EXIT_MAY_YET_CUT;
+	/* S1: any other bit is a failure, also in the -1 of a fencer that was killed. */
+	const int failure = result->exit_status & ~(POWER_EXIT_MAY_YET_CUT | POWER_EXIT_TURNED_OFF);
+	const bool is_off = failure == 0;
 	struct cut *cut = arg;
 
 	/* Its agents may live on, or a device may be slow. SIGTERM ends it only before it has any agent. */
 	if (result->term_signal ? result->term_signal != SIGTERM
 				: result->exit_status & POWER_EXIT_MAY_YET_CUT)
 		takeover_core_unended(&cut->daemon->node.takeover, cut->ask.node, cut->ask.expires);
+	cut->owes_power |= is_off && (result->exit_status & POWER_EXIT_TURNED_OFF);
 	off_tell(cut, is_off, child_ended(cut, result));
+	if (is_off && !cut->owes_power && cut->daemon->conf->powers_on)
+		left_off_report(cut);
 }
 
 static int fence(struct clusterd *daemon, const struct takeover_action *ask)
@@ -122,6 +142,7 @@ static void changed(struct clusterd *daemon)
 		struct cut *cut = &cuts[n];
 		struct err err;
 
+		cut->owes_power &= nodes_have(daemon->view->lost, n) != 0;
 		if (cut->is_cutting && !is_wanted(daemon, n)) {
 			cut->is_cutting = 0;
 			child_kill(cut->child, 0);

@@ -82,6 +82,27 @@ static int may_yet_cut(const struct fence_conf *conf, const struct fencer_target
 	return 0;
 }
 
+/* Did our command turn the machine off? The first level that knows decides: an outlet is still on
+ * after an admin has switched the server off, and a later level may have cut that outlet. */
+static bool was_turned_off(const struct fence_target *target,
+			   const struct fencer_target_report *report)
+{
+	bool level_was_off = true;
+
+	for (size_t i = 0; i < report->legs_count; i++) {
+		if (report->legs[i].turned_off)
+			return true;
+		level_was_off &= report->legs[i].was_off;
+		if (i + 1 < report->legs_count &&
+		    target->legs[i + 1].level == target->legs[i].level)
+			continue;
+		if (level_was_off)
+			return false;
+		level_was_off = true;
+	}
+	return false;
+}
+
 static int power_switch(struct fence_conf *conf, size_t target, struct fence_leg *legs, int is_off,
 			mono_t expires)
 {
@@ -113,6 +134,8 @@ static int power_switch(struct fence_conf *conf, size_t target, struct fence_leg
 	if (status)
 		return fail(err.text, err.next);
 	status = outcome_say(conf, &report->targets[0], is_off);
+	if (status == 0 && is_off && was_turned_off(&conf->targets[target], &report->targets[0]))
+		status = POWER_EXIT_TURNED_OFF;
 	if (may_yet_cut(conf, &report->targets[0]))
 		status |= POWER_EXIT_MAY_YET_CUT;
 	fencer_report_free(report);

@@ -9,6 +9,7 @@
 
 #include "base/nearest.h"
 #include "base/text.h"
+#include "fence-agents/fencer/agent_quirks.h"
 
 static int option_is_known(const struct agent_info *info, const char *key)
 {
@@ -21,12 +22,38 @@ static int option_is_known(const struct agent_info *info, const char *key)
 	return 0;
 }
 
+static void quirks_check(const struct fence_conf *conf, const struct fence_device *device,
+			 void (*warn)(void *arg, const char *text), void *arg)
+{
+	const char *const problems[] = {
+		device->ignores_trust
+			? "FENCE_TRUST_OFF is ignored, because its agent reports a suspended guest "
+			  "as off; remove the setting, and use holdfast cluster confirm for a "
+			  "guest "
+			  "that is really off"
+			: nullptr,
+		agent_quirks_missing_option(device),
+	};
+
+	for (size_t i = 0; i < sizeof problems / sizeof *problems; i++) {
+		char text[512];
+
+		if (!problems[i])
+			continue;
+		snprintf(text, sizeof text, "%s:%u: device %s: %s", conf->path, device->line,
+			 device->name, problems[i]);
+		text_clean(text, sizeof text, text, strlen(text));
+		warn(arg, text);
+	}
+}
+
 void agent_options_check(const struct fence_conf *conf, size_t device,
 			 const struct agent_info *info, void (*warn)(void *arg, const char *text),
 			 void *arg)
 {
 	const struct fence_device *d = &conf->devices[device];
 
+	quirks_check(conf, d, warn, arg);
 	for (size_t i = 0; info->valid && i < d->options_count; i++) {
 		const struct fence_kv *option = &d->options[i];
 		char raw[512], text[512];

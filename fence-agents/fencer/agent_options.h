@@ -11,8 +11,9 @@
 #include "fence-agents/fencer/agent_catalog.h"
 #include "fence-agents/fencer/fence_conf.h"
 
-/* Call `warn` for every option of the device that is no parameter of its agent; the text lives
- * during the call. Says nothing where the metadata does not hold. */
+/* Call `warn` for every option of the device that is no parameter of its agent (if the
+ * metadata is valid), and for settings that go against agent_quirks.h. The text lives during the
+ * call. */
 void agent_options_check(const struct fence_conf *conf, size_t device,
 			 const struct agent_info *info, void (*warn)(void *arg, const char *text),
 			 void *arg);

@@ -180,6 +180,16 @@ static int was_off_read(const json_t *object)
 	return json_array_size(plugs) > 0;
 }
 
+static bool was_on_read(const json_t *object)
+{
+	const json_t *plugs = json_object_get(object, "plugs");
+
+	for (size_t i = 0; i < json_array_size(plugs); i++)
+		if (power_from_word(member_text(json_array_get(plugs, i), "before")) == POWER_ON)
+			return true;
+	return false;
+}
+
 static void native_read(const json_t *object, enum fencer_verb verb,
 			const struct child_result *result, struct agent_reply *reply)
 {
@@ -203,6 +213,7 @@ static void native_read(const json_t *object, enum fencer_verb verb,
 	if (verb == FENCER_VERB_PROBE)
 		found_read(object, &reply->found);
 	reply->core.was_off = verb == FENCER_VERB_OFF && was_off_read(object);
+	reply->was_on = verb == FENCER_VERB_OFF && !reply->core.is_untouched && was_on_read(object);
 	rc = result_cause(object, json_is_true(json_object_get(object, "ok")));
 	if (rc == 0)
 		return;
@@ -511,6 +522,9 @@ static void foreign_list(const char *plugs, const char *separator,
 
 	if (result->exit_status != 0) {
 		foreign_fail(result, reply);
+		/* No known cause: its list is broken, as that of fence_pve 4.12 is. */
+		if (reply->core.rc == RC_INTERNAL)
+			reply->core.rc = RC_UNSUPPORTED;
 		return;
 	}
 	/* A plug's own name may hold the separator: the whole first. */
@@ -583,6 +597,8 @@ void agent_reply_judge(const struct agent_question *question, const struct child
 		else
 			reply->core.proof = PROOF_ACCEPTED;
 		reply->core.was_off = question->verb == FENCER_VERB_OFF && foreign_was_off(result);
+		reply->was_on = question->verb == FENCER_VERB_OFF && result->exit_status == 0 &&
+				!reply->core.was_off;
 		return;
 	case FENCER_VERB_STATUS:
 		foreign_status(result, reply);

@@ -23,6 +23,7 @@ struct agent_reply {
 	char message[320];	   /* the agent's cause in clean text; "" when it worked */
 	char next[192];		   /* what it advises; may be "" */
 	struct fencer_found found; /* of a probe */
+	bool was_on;		   /* off: the agent found a plug on, and sent the command */
 };
 
 /* What was asked, and what is known of who was asked. */

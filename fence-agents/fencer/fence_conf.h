@@ -33,12 +33,13 @@ struct fence_device {
 	char *agent;		  /* program name ("fence_ipmi") or absolute path */
 	struct fence_kv *options; /* handed to the agent on stdin */
 	size_t options_count;
-	unsigned parallel; /* agents at work on this device at the same time; at least 1 */
-	int unlisted;	   /* FENCE_UNLISTED: plugs that a foreign agent cannot list exist */
-	int cuts_power;	   /* FENCE_CUTS_POWER: "off" of a foreign agent leaves no power */
-	int trusts_off;	   /* FENCE_TRUST_OFF: "already off" of a foreign agent is proof */
-	uint32_t off_ms;   /* FENCE_OFF_TIME: how long a reboot leaves it off */
-	unsigned line;	   /* where the device was opened in the file */
+	unsigned parallel;  /* agents at work on this device at the same time; at least 1 */
+	int unlisted;	    /* FENCE_UNLISTED: plugs that a foreign agent cannot list exist */
+	int cuts_power;	    /* FENCE_CUTS_POWER: "off" of a foreign agent leaves no power */
+	int trusts_off;	    /* FENCE_TRUST_OFF: "already off" of a foreign agent is proof */
+	bool ignores_trust; /* the file sets FENCE_TRUST_OFF, which is unsafe with this agent */
+	uint32_t off_ms;    /* FENCE_OFF_TIME: how long a reboot leaves it off */
+	unsigned line;	    /* where the device was opened in the file */
 };
 
 /* One device within one level of one target, with the plugs that feed the target. */

@@ -14,6 +14,7 @@
 
 #include "base/hostlist.h"
 #include "base/nearest.h"
+#include "fence-agents/fencer/agent_quirks.h"
 #include "fence-agents/fencer/fence_conf_parse_parts.h"
 
 enum { FENCE_KEY_MAX = 63 };
@@ -556,6 +557,14 @@ static int fence_parse_finish(struct fence_parse *p)
 		rc = fence_leg_resolve(p, &p->refs[i]);
 	for (size_t i = 0; i < p->conf->targets_count && rc == 0; i++)
 		fence_legs_sort(&p->conf->targets[i]);
+	/* No error: a stored configuration must go on loading. agent_options_check() warns. */
+	for (size_t i = 0; i < p->conf->devices_count && rc == 0; i++) {
+		struct fence_device *device = &p->conf->devices[i];
+
+		device->ignores_trust = device->trusts_off &&
+					agent_quirks_of(device)->calls_suspended_off;
+		device->trusts_off &= !device->ignores_trust;
+	}
 	return rc;
 }
 

@@ -48,6 +48,7 @@ struct fencer_leg_report {
 	int off_proven;
 	int on_proven;
 	int was_off;	 /* it was off before, or is said to: no proof that the device obeys */
+	bool turned_off; /* it was on, and is proven off after our command */
 	int may_yet_cut; /* an "off" may have reached the device, and was not seen to take effect */
 	int native;	 /* answered with an agent-result object */
 	int stopped;	 /* RC_CANCELLED because we ended it, not because its agent said so */

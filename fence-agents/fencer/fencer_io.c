@@ -15,6 +15,7 @@
 #include <string.h>
 #include <uv.h>
 
+#include "base/secret.h"
 #include "fence-agents/fencer/agent_reply.h"
 #include "fence-agents/fencer/fencer_report.h"
 #include "host/clock.h"
@@ -169,12 +170,11 @@ static char *secrets_mask(const struct fence_device *device, const char *said, s
 		memcpy(text, said, bytes);
 	for (size_t i = 0; text && i < device->options_count; i++) {
 		const char *secret = device->options[i].value;
-		const size_t length = fence_kv_is_secret(device->options[i].key) ? strlen(secret)
-										 : 0;
 
-		for (size_t at = 0; length && at + length <= bytes; at++)
-			if (memcmp(said + at, secret, length) == 0)
-				memset(text + at, '*', length);
+		if (fence_kv_is_secret(device->options[i].key))
+			secret_mask(text, said, bytes, secret, strlen(secret));
+		else
+			secret_mask_from(text, said, bytes, secret);
 	}
 	return text;
 }
@@ -242,6 +242,7 @@ static void agent_done(void *arg, const struct child_result *result)
 	if (leg->verb == FENCER_VERB_OFF && !reply.core.was_off &&
 	    (reply.core.native || reply.core.rc == 0))
 		run->words[leg - run->legs].has_cut = 1;
+	run->words[leg - run->legs].was_on |= reply.was_on;
 	/* Words belong to the failure that counts, which is the first one that was final. */
 	if (reply.core.rc != 0 &&
 	    fencer_core_leg_result(run->core, leg->position, leg->leg).rc == 0)

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fence-agents/fencer/agent_quirks.h"
 #include "fence-agents/fencer/agent_reply.h"
 #include "fence-agents/fencer/fence_history.h"
 
@@ -189,6 +190,23 @@ static char *advice_in_file(const struct fence_conf *conf, const struct fence_ta
 	return text;
 }
 
+/* Advice that replaces the general one for an agent with quirks; else nullptr. */
+static const char *quirk_advice(const struct fence_device *device,
+				const struct fencer_core_leg_result *result)
+{
+	const struct agent_quirks *quirks = agent_quirks_of(device);
+
+	if (result->why == FENCER_WHY_HEARSAY && quirks->calls_suspended_off)
+		return "the guest may only be suspended: power it off at the hypervisor and "
+		       "discard "
+		       "its saved state; in a cluster then run holdfast cluster confirm";
+	if (result->why != FENCER_WHY_AGENT)
+		return nullptr;
+	if (result->rc == RC_NO_SUCH_PLUG)
+		return quirks->plug_advice;
+	return result->rc == RC_PROTOCOL ? agent_quirks_missing_option(device) : nullptr;
+}
+
 static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *request,
 		    size_t position, const struct fencer_core *core,
 		    const struct fencer_words *words)
@@ -208,6 +226,7 @@ static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *
 	leg->off_proven = r.off_proven;
 	leg->on_proven = r.on_proven;
 	leg->was_off = r.off_proven ? !words->has_cut || r.is_hearsay : r.why == FENCER_WHY_HEARSAY;
+	leg->turned_off = r.off_proven && words->was_on;
 	leg->may_yet_cut = r.offs_open > 0;
 	leg->native = r.native;
 	leg->stopped = r.why == FENCER_WHY_STOPPED || r.why == FENCER_WHY_CANCELLED;
@@ -224,6 +243,7 @@ static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *
 	}
 	if (fclose(out) != 0)
 		return RC_INTERNAL;
+	next = quirk_advice(device, &r) ?: next;
 	leg->next = r.why == FENCER_WHY_AGENT && words->next && next == words->next
 			    ? advice_in_file(conf, target, device, r.rc, next)
 			    : strdup(next);

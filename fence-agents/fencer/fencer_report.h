@@ -17,6 +17,7 @@ struct fencer_words {
 	char *next;
 	struct fencer_found *found; /* by its last probe; NULL when there was none */
 	int has_cut;		    /* it was told to switch off what was not known to be off */
+	bool was_on;		    /* some run of "off" found a plug on, and sent the command */
 };
 
 /* An empty report with room for every target and leg; NULL when memory ran out. */

@@ -155,8 +155,7 @@ static int op_validate(struct fence_ctx *ctx)
 		const char *objection = suite ? ipmi_suite_objection(suite) : "does not exist";
 
 		if (objection)
-			return fence_fail(ctx, RC_UNSUPPORTED,
-					  "set cipher=3, or use an agent based on ipmitool",
+			return fence_fail(ctx, RC_UNSUPPORTED, IPMI_CIPHER_ADVICE,
 					  "cipher suite %lld %s", (long long)id, objection);
 	}
 	if (target_read(fence_opt(ctx, "target")) < 0)
@@ -323,9 +322,13 @@ static const struct fence_agent agent_ipmi = {
 		"off between them; so the default, method=onoff, is the one for fencing.\n"
 		"\n"
 		"Cipher suites 0 to 3, 6 to 8, 11 and 12 can be used. Suite 17, the only one that "
-		"some BMCs are set to, needs SHA-256, which the OpenIPMI library lacks: allow "
-		"suite 3 "
-		"at the BMC, or use an agent based on ipmitool. Suite 0 checks no password. "
+		"OpenBMC and recent Lenovo servers have, needs SHA-256, which the OpenIPMI library "
+		"lacks. For such a BMC use fence_ipmilan of the package fence-agents, with "
+		"lanplus=1 and cipher=17. In a Holdfast cluster that device also needs "
+		"FENCE_CUTS_POWER yes and FENCE_TRUST_OFF yes. fence_ipmilan shows the password in "
+		"the arguments of ipmitool, so mount /proc with hidepid.\n"
+		"\n"
+		"Suite 0 checks no password. "
 		"Only suites 2, 3, 7 and 8 bind an answer to its session. With the others, and "
 		"with "
 		"IPMI 1.5, whoever is on the path to the BMC can feign that the power is off.\n"

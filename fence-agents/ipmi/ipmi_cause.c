@@ -23,8 +23,7 @@ enum { ANY = -1 };
 
 static const char NEXT_REACH[] =
 	"check ip=, ipport=, the network, and that the BMC allows IPMI over LAN";
-static const char NEXT_CIPHER[] =
-	"set cipher= to a suite that the BMC offers (3 is mandatory, 17 is not possible)";
+static const char NEXT_CIPHER[] = IPMI_CIPHER_ADVICE;
 static const char NEXT_PRIVLVL[] = "lower privlvl=, or raise the user's privilege at the BMC";
 static const char NEXT_AGAIN[] = "try again; when it persists, restart the BMC";
 static const char NEXT_SILENT[] =

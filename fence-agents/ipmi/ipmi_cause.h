@@ -20,6 +20,11 @@
 #include "base/rc.h"
 #include "fence-agents/ipmi/ipmi_wire.h"
 
+/* OpenBMC and recent Lenovo servers have suite 17 only, and cannot be told to allow another. */
+#define IPMI_CIPHER_ADVICE                                                                         \
+	"set cipher= to a suite that the BMC offers, usually 3; if it has only 17, use the agent " \
+	"fence_ipmilan with lanplus=1 and cipher=17, as fence_ipmi(8) describes"
+
 /* What ended a login. */
 enum ipmi_event {
 	IPMI_EVENT_SILENCE,   /* no further answer, however often it was asked */

@@ -666,7 +666,9 @@ override_begin() {
 	}
 	asked_while_c_dies 's/^IO_DRAIN_TIME.*/IO_DRAIN_TIME 100ms/'
 	grep 'IO_DRAIN_TIME: cannot be lowered while c' said
-	logged a 'c has power again'
+	logged a 'c stays off, because Holdfast did not turn it off'
+	await a '.lost == []'
+	on a holdfast fence on c
 	members a b c
 	asked_while_c_dies 's/^IO_DRAIN_TIME.*/IO_DRAIN_TIME 3s/'
 	grep 'is in force on a, b' said

@@ -238,7 +238,7 @@ cuts_are() { [ "$(grep 'cutting the power of b: ' "$NODES/log" | grep -c 'read b
 
 @test "no device is tested for real while the cluster is about to switch its node on" {
 	cluster 2 --bmc --set 'FENCE_OFF_TIME 40'
-	nodes power off b
+	nodes pause b
 	await a '.nodes[1].proof.processes == "power"'
 	run -1 on a holdfast fence test --for-real --yes b
 	[[ $output == *'the cluster is switching the power of b'* ]]

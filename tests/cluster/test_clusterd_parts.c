@@ -7,6 +7,7 @@
  * test_clusterd_parts.c - the parts of clusterd that turn answers into proofs and leases (S1, S4, S5).
  */
 #include "cluster/daemon/same_disks_io.h"
+#include "cluster/power/holdfast_power.h"
 #include "tests/cluster/parts/world.h"
 
 static void silence_of_lockd_proves_nothing(void **)
@@ -101,8 +102,35 @@ static void power_stays_off_while_another_cut_waits(void **)
 	until_asked();
 	off_ends = world.fencer_ends;
 	power_part.fence(&it, &world.ask);
-	fencer_exits(0);
+	fencer_exits(POWER_EXIT_TURNED_OFF);
 	assert_true(!world.fencer_ends || world.fencer_ends == off_ends);
+	/* That request finds the cut done, and the power returns after it. */
+	settle();
+	assert_non_null(world.fencer);
+	assert_true(world.fencer_ends != off_ends);
+}
+
+/* Returns whether the node is switched on after an "off" that has ended with this status. */
+static bool power_returns_after(int status)
+{
+	conf.nodes[2].has_power = conf.powers_on = 1;
+	until_asked();
+	fencer_exits(status);
+	const bool is_switching = world.fencer != nullptr;
+
+	time_passes(DRAIN_MS + MEMBER_MS);
+	assert_int_equal(proven(), TAKEOVER_ALL);
+	return is_switching;
+}
+
+static void power_returns_if_our_command_turned_it_off(void **)
+{
+	assert_true(power_returns_after(POWER_EXIT_TURNED_OFF));
+}
+
+static void node_that_was_found_off_stays_off(void **)
+{
+	assert_false(power_returns_after(0));
 }
 
 static void ejected_member_has_not_halted_clean(void **)
@@ -707,6 +735,8 @@ int main(void)
 		TEST(cut_of_an_earlier_loss_spares_none),
 		TEST(cut_does_not_count_beyond_a_missed_view),
 		TEST(power_stays_off_while_another_cut_waits),
+		TEST(power_returns_if_our_command_turned_it_off),
+		TEST(node_that_was_found_off_stays_off),
 		TEST(ejected_member_has_not_halted_clean),
 		TEST(halt_fails_while_a_silent_member_may_have_a_lease),
 		TEST(lease_that_has_run_out_holds_up_no_halt),
