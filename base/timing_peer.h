@@ -18,6 +18,16 @@
  *      below is stretched by (1 + rho); the proofs leave that out.
  * q    majority of the n disks: 1 of 1, 2 of 2, 2 of 3. Any two majorities share a disk.
  *
+ * ---- rho ----
+ *
+ * A time daemon corrects the wall clock by slewing, and that changes the rate of CLOCK_BOOTTIME and of
+ * the kernel's timers alike. chronyd slews by up to 1/12 unless told otherwise. A slew may begin after
+ * the last heartbeat, so no measurement bounds it. In the worst case the lost node's clock runs at
+ * 11/12 while ours runs at 13/12. With 1000 ppm between the oscillators, 1 + rho = 13/11 * 1.001.
+ * That also covers lengths of real time, such as W and D.
+ *
+ * CLOCK_MONOTONIC_RAW is no way out: timers cannot use it, and neither do the lifetimes of addresses.
+ *
  * ---- What the other node keeps to (diskhb/hb_core.h) ----
  *
  *  K1 A round on one disk is a read of all slots and then a write of the node's own slot. The
@@ -99,7 +109,9 @@
 #include <stdint.h>
 
 enum {
-	TIMING_DRIFT_PPM_MAX = 100000,
+	TIMING_DRIFT_PPM_DEFAULT = 183000,
+	TIMING_DRIFT_PPM_MAX =
+		250000, /* the kernel lets a clock be slewed by a tenth, either way */
 	TIMING_CLAIM_EXPIRY_WINDOWS = 6,
 };
 

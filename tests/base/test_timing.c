@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/timing.h"
+#include "base/timing_peer.h"
 
 static void bound_is_the_sum(void **)
 {
@@ -48,12 +49,28 @@ static void pets_leave_room_for_misses(void **)
 				    (device_s - pre_s) * 1000);
 }
 
+/* chronyd slews by up to 1/12 either way (maxslewrate), on top of oscillators 1000 ppm apart. */
+static void default_drift_covers_chronyd(void **)
+{
+	for (int64_t lease_ms = 1; lease_ms < 10000000; lease_ms = lease_ms * 3 + 1) {
+		const double theirs_s = (double)lease_ms / 1000 / (1 - 83333e-6) * 1.001;
+		const double ours_s = (double)timing_stretch_ms(lease_ms,
+								TIMING_DRIFT_PPM_DEFAULT) /
+				      1000 / (1 + 83333e-6);
+
+		assert_true(ours_s >= theirs_s);
+		assert_true(ours_s <
+			    theirs_s * 1.0001 + 0.001); /* and is no slower than that needs */
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(bound_is_the_sum),
 		cmocka_unit_test(grain_grows_with_the_timeout),
 		cmocka_unit_test(pets_leave_room_for_misses),
+		cmocka_unit_test(default_drift_covers_chronyd),
 	};
 
 	return cmocka_run_group_tests_name("timing", tests, NULL, NULL);

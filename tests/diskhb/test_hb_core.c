@@ -784,7 +784,7 @@ static void bad_configurations_are_refused(void **state)
 	REFUSED(io_timeout_ms = 86400001);
 	REFUSED(member_timeout_ms = 250);
 	REFUSED(lease_ms = 1999); /* 2 x 250 + 3 x 500 = 2000 */
-	REFUSED(drift_ppm = 100001);
+	REFUSED(drift_ppm = 250001);
 	REFUSED(claim_window_ms = 49);
 	REFUSED(watchdog_ms = UINT32_MAX);
 #undef REFUSED
