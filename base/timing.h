@@ -68,6 +68,8 @@
  *  - With one that agreed with the wall clock, a single pause of 3.5 s or more is always found. Shorter
  *    ones may go unseen, less than 8.5 s in 60 s of CLOCK_BOOTTIME. What is found is less than 1.5 s wrong.
  *  - One pet may follow a pause, before the look that finds it.
+ *  - clusterd and lockd get a grace period after that look, in which to show that their leases still
+ *    stand (watch_core.h).
  */
 #ifndef HOLDFAST_TIMING_H
 #define HOLDFAST_TIMING_H

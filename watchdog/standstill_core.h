@@ -55,6 +55,8 @@
  *  - RTC and wall clock are set forward together, the RTC first (the second row). A hypervisor's agent
  *    that corrects the wall clock right after a pause leaves the same trace. The processor's counter
  *    does not help: it stands still in a migration. watchdogd(8) says in which order to set the clocks.
+ * Nothing in a guest tells these from a pause. clusterd and lockd outlive them by renewing their leases
+ * (watch_core.h).
  *
  * ---- Which pauses are found ----
  *

@@ -17,6 +17,12 @@
 /* A century: sums of moments below it do not overflow, whatever an outside clock tells. */
 #define STOOD_MAX_NS (INT64_C(100) * 365 * 86400 * 1000 * MONO_NS_PER_MS)
 
+constexpr int64_t GRACE_MIN_MS = 1000;
+constexpr uint32_t AGE_DECAY = 8; /* age_ms falls by one part in so many with each renewal */
+
+/* The names of the clients that renew from a confirmed lease begin like this. */
+static const char *const lease_holders[] = { "clusterd-", "lockd-" };
+
 /* ---- out ---- */
 
 static struct watch_action *action_add(struct watch_out *out, enum watch_action_kind kind)
@@ -137,6 +143,45 @@ struct watch_core_terms watch_core_terms(const struct watch_core *core, uint64_t
 
 /* ---- time ---- */
 
+static bool client_holds_lease(const struct watch_core_client *client)
+{
+	for (size_t i = 0; i < sizeof lease_holders / sizeof lease_holders[0]; i++)
+		if (strncmp(client->name, lease_holders[i], strlen(lease_holders[i])) == 0)
+			return true;
+	return false;
+}
+
+/* A healthy client renews from a moment after T by T + age_ms. */
+static void client_age_note(struct watch_core_client *client, const struct watch_event *event)
+{
+	const mono_t since = event->since_ns ? (mono_t){ event->since_ns } : event->now;
+	const uint32_t decayed_ms = client->age_ms - client->age_ms / AGE_DECAY;
+
+	if (!mono_before(client->since, since))
+		return;
+	if (client->since.ns) {
+		const int64_t age_ms = mono_diff_ms(client->since, event->now);
+
+		client->age_ms = age_ms > client->deadline_ms ? client->deadline_ms
+				 : age_ms > decayed_ms	      ? (uint32_t)age_ms
+							      : decayed_ms;
+	}
+	client->since = since;
+}
+
+/* Forgive so much of a standstill that the grace period of watch_core.h is left at `now`. */
+static void client_grace_give(struct watch_core_client *client, mono_t now, int64_t stood_ns)
+{
+	const int64_t usual_ms = client->age_ms ? 2 * (int64_t)client->age_ms
+						: client->deadline_ms / 2;
+	const int64_t grace_ms = usual_ms > GRACE_MIN_MS ? usual_ms : GRACE_MIN_MS;
+	const mono_t stamp = mono_min(mono_add_ms(now, grace_ms - client->deadline_ms),
+				      (mono_t){ client->stamp.ns + stood_ns });
+
+	if (mono_before(client->stamp, stamp))
+		client->stamp = stamp;
+}
+
 static void standstill_add(struct watch_core *core, const struct watch_event *event,
 			   struct watch_out *out)
 {
@@ -156,6 +201,10 @@ static void standstill_add(struct watch_core *core, const struct watch_event *ev
 	core->steps[core->steps_count].before_ns = core->stood_ns;
 	core->steps_count++;
 	core->stood_ns += stood_ns;
+	for (size_t i = 0; i < WATCH_CORE_CLIENTS_MAX; i++)
+		if (client_holds_lease(&core->clients[i]))
+			client_grace_give(&core->clients[i],
+					  (mono_t){ event->now.ns + core->stood_ns }, stood_ns);
 	trace(out, WATCH_TRACE_STOOD_STILL, "", stood_ns / MONO_NS_PER_MS);
 }
 
@@ -437,6 +486,7 @@ static void event_renew(struct watch_core *core, const struct watch_event *event
 	if (left_ms < client->least_left_ms)
 		client->least_left_ms = left_ms;
 	client->renewals++;
+	client_age_note(client, event);
 	if (mono_before(client->stamp, stamp))
 		client->stamp = stamp;
 	answer(out, WATCH_ACTION_TERMS, event->connection);

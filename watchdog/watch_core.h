@@ -18,6 +18,10 @@
  *    a reset, or when it is clear that none has come.
  *  - Time here is "effective time": CLOCK_BOOTTIME plus all standstills that the caller has found
  *    (standstill_core.h). A client's stamp is older by each standstill that came after it.
+ *  - A standstill may be false: a host whose clock is set forward leaves the same trace. clusterd and
+ *    lockd renew only from a lease that the other nodes or the disks have confirmed, so they can tell.
+ *    They get a grace period to renew from a moment after the standstill: twice the usual age of their
+ *    renewals, at least a second, and never beyond their deadline on this machine's own clock.
  *
  * What is promised to clients, W and the proof:
  *  1. Only devices whose pets work count, and of those only the ones with the best proof.
@@ -67,6 +71,9 @@ struct watch_core_client {
 	uint32_t least_left_ms;
 	uint64_t renewals;
 	mono_t stamp; /* effective time that the last renewal counts from */
+	mono_t since; /* the newest moment that it has renewed from, CLOCK_BOOTTIME; 0: none yet */
+	uint32_t
+		age_ms; /* how old `since` has recently become before it was replaced; 0: unknown */
 };
 
 struct watch_core_config {

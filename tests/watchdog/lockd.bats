@@ -303,3 +303,15 @@ dying() {
 	# It has said goodbye.
 	eventually status_of '.clients == []'
 }
+
+@test "a host whose clock is set forward does not reset a guest whose lease stands" {
+	date +%s >"$dir/clock"
+	watchdogd --standstill-clock "$dir/clock"
+	node a 1
+	eventually status_of '.clients[0].renewals > 10'
+	echo $(($(date +%s) + 4000)) 1<>"$dir/clock"
+	eventually status_of '.standstill_ms > 3000000'
+	# Only a renewal from after the jump leaves more than the grace period.
+	eventually status_of '.state == 0 and .clients[0].left_ms > 3000'
+	petted_for 8
+}
