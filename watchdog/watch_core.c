@@ -175,11 +175,11 @@ static void client_grace_give(struct watch_core_client *client, mono_t now, int6
 	const int64_t usual_ms = client->age_ms ? 2 * (int64_t)client->age_ms
 						: client->deadline_ms / 2;
 	const int64_t grace_ms = usual_ms > GRACE_MIN_MS ? usual_ms : GRACE_MIN_MS;
-	const mono_t stamp = mono_min(mono_add_ms(now, grace_ms - client->deadline_ms),
-				      (mono_t){ client->stamp.ns + stood_ns });
+	const mono_t forgiven = mono_min(mono_add_ms(now, grace_ms - client->deadline_ms),
+					 (mono_t){ client->stamp.ns + stood_ns });
 
-	if (mono_before(client->stamp, stamp))
-		client->stamp = stamp;
+	if (mono_before(client->stamp, forgiven))
+		client->stamp = forgiven;
 }
 
 static void standstill_add(struct watch_core *core, const struct watch_event *event,
