@@ -194,6 +194,12 @@ static int set_time(struct cluster_parse *p, const struct row *row, const char *
 	return FAIL(p, remedy, "%s: not a time that it may have", row->name);
 }
 
+static int set_drain(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	p->conf->has_drain = true;
+	return set_time(p, row, value);
+}
+
 static int choice_read(struct cluster_parse *p, const struct row *row, const char *value,
 		       unsigned *chosen)
 {
@@ -461,7 +467,8 @@ static const struct row rows[] = {
 	{ "AUTO_START_TIMEOUT", set_time, OF_WHOLE(auto_start_ms), .most = 86400000,
 	  .zero = "none" },
 	{ "STOP_TIMEOUT", set_time, OF_WHOLE(stop_ms), .most = 600000, .defaults = { 5000, 1000 } },
-	{ "IO_DRAIN_TIME", set_time, OF_WHOLE(drain_ms), .most = 600000, .defaults = { 500, 100 } },
+	{ "IO_DRAIN_TIME", set_drain, OF_WHOLE(drain_ms), .most = 600000,
+	  .defaults = { 500, 100 } },
 	{ "WATCHDOG_TIMEOUT", set_time, OF_WHOLE(watchdog_ms), .least = 1000, .most = 600000,
 	  .zero = "none", .defaults = { 10000, 10000 } },
 	{ "WATCHDOG_PROOF", set_choice, OF_WHOLE(watchdog_proves), CHOICES("no", "yes"),

@@ -122,6 +122,7 @@ struct cluster_conf {
 	uint32_t auto_start_ms; /* AUTO_START_TIMEOUT; 0: for ever */
 	uint32_t stop_ms;	/* STOP_TIMEOUT: from the end of the lease until all has stopped */
 	uint32_t drain_ms; /* IO_DRAIN_TIME: so long a write may land after its machine has ended */
+	bool has_drain;	   /* the file sets IO_DRAIN_TIME, so it holds for every disk */
 	uint32_t watchdog_ms; /* WATCHDOG_TIMEOUT: the most that a node's W may be; 0: "none" */
 	uint32_t polling_ms;  /* NETWORK_POLLING_INTERVAL */
 	uint32_t fence_ms;    /* FENCE_TIMEOUT */

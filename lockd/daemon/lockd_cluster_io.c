@@ -66,6 +66,7 @@ static void times_take(struct lockd_options *options, const struct cluster_conf 
 	options->member_timeout_ms = io_ms * LOCKD_MEMBER_TIMEOUT_MS / LOCKD_IO_TIMEOUT_MS;
 	options->lease_ms = io_ms * TIMING_DISK_LEASE_TIMEOUTS;
 	options->drain_ms = conf->drain_ms;
+	options->has_drain = conf->has_drain;
 	options->drift_ppm = conf->drift_ppm;
 	options->watchdog = conf->watchdog_ms != 0;
 }
@@ -226,6 +227,7 @@ static void file_take(struct lockd *lockd)
 		wanted = NULL;
 		/* S5: a longer drain does not wait for the restart. */
 		lockd->options.drain_ms = MAX(applied->conf.drain_ms, next->conf.drain_ms);
+		lockd->options.has_drain = next->conf.has_drain;
 		if (!is_same(&applied->conf, &next->conf))
 			wanted = next;
 	}

@@ -180,7 +180,7 @@ static int overrules_cluster(const struct lockd_options *o)
 	       o->interval_ms != defaults.interval_ms ||
 	       o->io_timeout_ms != defaults.io_timeout_ms ||
 	       o->member_timeout_ms != defaults.member_timeout_ms ||
-	       o->lease_ms != defaults.lease_ms || o->drain_ms != defaults.drain_ms;
+	       o->lease_ms != defaults.lease_ms || o->has_drain;
 }
 
 static int options_judge(const struct lockd_options *options, struct err *err)
@@ -216,9 +216,13 @@ int lockd_options_parse(struct lockd_options *options, int argc, char **argv, st
 	int words;
 
 	given = defaults;
+	given.drain_ms = UINT32_MAX; /* more than --drain accepts */
 	words = options_read(rows, NULL, argc - 1, argv + 1, err);
 	if (words < 0)
 		return words;
+	given.has_drain = given.drain_ms != UINT32_MAX;
+	if (!given.has_drain)
+		given.drain_ms = defaults.drain_ms;
 	*options = given;
 	if (options->help || options->version || (options->frees && words > 0))
 		return 0;

@@ -56,6 +56,7 @@ static void take_begin(struct guard_core *core, const struct guard_event *event,
 	core->is_package = event->is_package;
 	core->is_handed = event->is_handed;
 	core->former = event->former;
+	core->drain_ms = core->config.drain_ms;
 	stage_begin(
 		core, GUARD_TAKING,
 		mono_add_ms(core->now, (int64_t)core->config.patience_ms + core->config.drain_ms));
@@ -167,13 +168,29 @@ static void proof_note(const struct guard_core *core, struct guard_disk *disk,
 		disk->proof = GUARD_PROOF_ABORTED;
 }
 
-static void drain_note(const struct guard_core *core, struct guard_disk *disk)
+/* S5: without an abort or a reset, only the command timeout says how long a write may last. */
+uint32_t guard_core_drain_ms(const struct guard_config *config, const struct guard_sight *sight)
 {
+	if (config->has_drain || !sight->cannot_abort || sight->can_await)
+		return config->drain_ms;
+	return sight->timeout_ms > config->drain_ms ? sight->timeout_ms : config->drain_ms;
+}
+
+static void drain_note(struct guard_core *core, struct guard_disk *disk,
+		       const struct guard_sight *sight)
+{
+	const uint32_t drain_ms = disk->proof == GUARD_PROOF_DRAINED
+					  ? guard_core_drain_ms(&core->config, sight)
+					  : 0;
+
+	if (drain_ms > core->drain_ms) {
+		core->answer_by = mono_add_ms(core->answer_by, drain_ms - core->drain_ms);
+		core->drain_ms = drain_ms;
+	}
 	if (disk->next != GUARD_JOB_NONE)
 		disk->drained_at = MONO_NEVER;
 	else if (mono_is_never(disk->drained_at))
-		disk->drained_at = mono_add_ms(
-			core->now, disk->proof == GUARD_PROOF_DRAINED ? core->config.drain_ms : 0);
+		disk->drained_at = mono_add_ms(core->now, drain_ms);
 	/* The look that lets the command start comes after the drain. */
 	if (disk->next == GUARD_JOB_NONE && mono_before(core->now, disk->drained_at)) {
 		disk->is_seen = 0;
@@ -223,7 +240,7 @@ static void sight_take(struct guard_core *core, unsigned d, enum guard_job done,
 		/* S7: no holder has left it so. Anybody may have written, and has no key whose writes could be aborted. */
 		if (disk->next == GUARD_JOB_RESERVE && core->config.keeps_reserved)
 			disk->proof = GUARD_PROOF_DRAINED;
-		drain_note(core, disk);
+		drain_note(core, disk, sight);
 		await_note(core, disk, sight);
 	}
 }

@@ -24,6 +24,8 @@
  *  3. We look after that decision, so we see its key and eject it.
  *  4. Its writes under way end with PREEMPT AND ABORT, or within the drain. tgtd cannot abort, but it can tell when they have
  *     ended. There every take also waits for that word. Under clusterd a disk without a reservation drains too.
+ *     If a target can do neither, the drain lasts for the device's command timeout, unless the
+ *     admin has set one.
  *  5. It does not register again, because it finds our reservation at its next look.
  *
  * A winner that was paused harms nothing:
@@ -78,6 +80,7 @@ struct guard_config {
 	uint32_t interval_ms; /* between two looks, and before what failed is tried again */
 	uint32_t calm_ms;  /* between two looks at a held disk that was in order; 0: interval_ms */
 	uint32_t drain_ms; /* how long a write may land after its key was ejected */
+	bool has_drain;	   /* the admin has set drain_ms; else see guard_core_drain_ms() */
 	uint32_t patience_ms; /* for a take beside its drain, and for a release */
 	int keeps_reserved;   /* a release never opens a disk */
 };
@@ -117,6 +120,8 @@ struct guard_sight {
 	int has_one_path;	      /* and the data goes through it */
 	int has_aborted;	      /* EJECT: by PREEMPT AND ABORT */
 	int can_await;		      /* the disk has GUARD_JOB_AWAIT */
+	bool cannot_abort;	      /* the target is known to lack PREEMPT AND ABORT */
+	uint32_t timeout_ms;	      /* the device's command timeout; needed with cannot_abort */
 };
 
 enum guard_term { GUARD_TERM_UNKNOWN, GUARD_TERM_OURS, GUARD_TERM_NEWER };
@@ -214,6 +219,7 @@ struct guard_core {
 	enum guard_stage stage;
 	mono_t now;
 	mono_t answer_by; /* of the take or the release; MONO_NEVER: no answer is owed */
+	uint32_t drain_ms; /* the longest drain of this take; answer_by includes it */
 	int is_unsettled, is_package, is_handed;
 	uint16_t former;
 	uint64_t term_asked, term_ours; /* tokens: of the last read, of the last that was ours */
@@ -229,6 +235,9 @@ void guard_core_init(struct guard_core *core, const struct guard_config *config,
  * answer before the next one. */
 void guard_core_step(struct guard_core *core, const struct guard_event *event,
 		     struct guard_out *out);
+
+/* How long a take waits for late writes to this disk, if no abort has ended them. */
+uint32_t guard_core_drain_ms(const struct guard_config *config, const struct guard_sight *sight);
 
 /* The moment of the next TICK; MONO_NEVER while there is nothing to wait for. */
 mono_t guard_core_deadline(const struct guard_core *core);

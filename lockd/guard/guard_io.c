@@ -11,6 +11,7 @@
 #include "base/crc32c.h"
 #include "host/clock.h"
 #include "host/nexus.h"
+#include "lockd/guard/guard_timeout_io.h"
 #include "reservations/pr_flaws_io.h"
 
 static_assert((int)LOCKD_GUARDS_MAX <= (int)GUARD_DISKS_MAX, "one lock may have all disks");
@@ -154,6 +155,7 @@ static uint64_t step_once(struct guard *guard, struct guard_event *event)
 
 	event->now = clock_now();
 	guard->core.config.drain_ms = guard->lockd->options.drain_ms;
+	guard->core.config.has_drain = guard->lockd->options.has_drain;
 	guard_core_step(&guard->core, event, &out);
 	for (size_t i = 0; i < out.count; i++) {
 		const struct guard_action *action = &out.actions[i];
@@ -270,6 +272,20 @@ static void result_note(struct guard_unit *unit, const struct guard_disk *disk,
 			  unit->guard->lock, pr_key_text(disk->victim, key), facts->name);
 }
 
+/* Say once why takes of this disk last so long. */
+static void drain_log(struct guard_unit *unit, const struct guard_sight *sight)
+{
+	const struct guard_config *config = &unit->guard->core.config;
+	const uint32_t drain_ms = guard_core_drain_ms(config, sight);
+
+	if (drain_ms > config->drain_ms && drain_ms != unit->drain_ms)
+		lockd_say(unit->guard->lockd, DAEMON_INFO,
+			  "lock %s: %s can neither abort writes nor be reset, so a takeover waits "
+			  "for its command timeout of %u s",
+			  unit->guard->lock, pr_io_facts(unit->io)->name, drain_ms / 1000);
+	unit->drain_ms = drain_ms;
+}
+
 static void job_done(const struct pr_result *result, const struct pr_core *engine, void *context)
 {
 	static const struct guard_sight nothing = { .cannot_reserve = 1 };
@@ -277,6 +293,9 @@ static void job_done(const struct pr_result *result, const struct pr_core *engin
 	struct guard *guard = unit->guard;
 	const struct pr_facts *facts = pr_io_facts(unit->io);
 	const unsigned d = (unsigned)(unit - guard->units);
+	const struct guard_timeout timeout = guard->core.stage == GUARD_TAKING && !facts->awaits_by
+						     ? guard_timeout_read(unit->url)
+						     : (struct guard_timeout){};
 	const struct guard_sight sight = {
 		.cannot_reserve = facts->reserves == 0,
 		.type = result->type,
@@ -288,6 +307,8 @@ static void job_done(const struct pr_result *result, const struct pr_core *engin
 		.has_one_path = !facts->is_session && !facts->map[0],
 		.has_aborted = result->aborted,
 		.can_await = facts->awaits_by != NULL,
+		.cannot_abort = engine->has_abort == 0 || timeout.is_tgtd,
+		.timeout_ms = timeout.ms,
 	};
 	struct guard_event event = { .kind = GUARD_EVENT_DONE, .disk = d };
 
@@ -297,6 +318,8 @@ static void job_done(const struct pr_result *result, const struct pr_core *engin
 		unit->is_ours = result->holds;
 		unit->is_persistent = engine->aptpl;
 	}
+	if (guard->core.stage == GUARD_TAKING && result->is_read)
+		drain_log(unit, &sight);
 	result_note(unit, &guard->core.disks[d], result);
 	if (owes_release(guard))
 		guard_recall(guard);

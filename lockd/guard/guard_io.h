@@ -33,6 +33,7 @@ struct guard_unit {
 	struct disk_opening *awaiting; /* GUARD_JOB_AWAIT; NULL: none is under way */
 	struct guard_multipathd *multipathd;
 	int is_ours, is_persistent; /* at the last look: reserved by our key; with APTPL */
+	uint32_t drain_ms;	    /* guard_core_drain_ms() at the last take; 0: there was none */
 	struct err failure;	    /* of the last change that was tried; rc 0: none */
 	struct err clash;      /* the owner notes here that the disk serves something else too */
 	int is_degraded;       /* the log says that a path is down */

@@ -42,6 +42,7 @@ static const struct err *foreign_explain(const char *disk, uint64_t key, struct 
 
 static json_t *unit_json(const struct guard_unit *unit)
 {
+	const struct guard_config *config = &unit->guard->core.config;
 	const struct err *problem = unit_problem(unit);
 	const struct pr_facts *facts = pr_io_facts(unit->io);
 	json_t *object = json_pack("{s:s, s:s, s:i, s:i}", "disk", facts->name, "id", facts->id,
@@ -56,6 +57,8 @@ static json_t *unit_json(const struct guard_unit *unit)
 				    json_boolean(facts->reserves && !facts->is_leaky));
 	if (facts->is_leaky)
 		json_object_set_new(object, "leaky", json_true());
+	if (!config->has_drain && unit->drain_ms > config->drain_ms)
+		json_object_set_new(object, "drain_ms", json_integer(unit->drain_ms));
 	if (!problem)
 		problem = guard_multipathd_problem(unit->multipathd);
 	if (problem)

@@ -192,6 +192,48 @@ static void take_awaits_the_writes_after_its_last_change(void **)
 	assert_int_equal(core.stage, GUARD_TAKING); /* the drain counts all the same */
 }
 
+/* Eject a key from a disk that shows this. Returns when the take is done, in ms from its start. */
+static int64_t take_lasts_ms(struct guard_sight sight, bool has_drain)
+{
+	mono_t now = {};
+
+	taking(1);
+	core.config.has_drain = has_drain;
+	assert_int_equal(shows(&theirs), GUARD_JOB_EJECT);
+	for (int steps = 0; core.stage == GUARD_TAKING; steps++) {
+		assert_in_range(steps, 0, 10000);
+		if (core.disks[0].job == GUARD_JOB_NONE) {
+			now = guard_core_deadline(&core);
+			STEP(.kind = GUARD_EVENT_TICK, .now = now);
+			continue;
+		}
+		if (core.disks[0].job == GUARD_JOB_AWAIT)
+			STEP(.kind = GUARD_EVENT_DONE, .now = now, .is_awaited = 1);
+		else
+			STEP(.kind = GUARD_EVENT_DONE, .now = now, .sight = &sight);
+		STEP(.kind = GUARD_EVENT_TERM, .now = now, .token = core.term_asked,
+		     .term = GUARD_TERM_OURS);
+	}
+	assert_int_equal(core.stage, GUARD_HELD);
+	return mono_diff_ms((mono_t){}, now);
+}
+
+static void without_abort_or_reset_the_drain_is_the_command_timeout(void **)
+{
+	struct guard_sight sight = ours;
+
+	sight.timeout_ms = 30000;
+	assert_int_equal(take_lasts_ms(sight, false), 100);
+	sight.cannot_abort = true;
+	assert_int_equal(take_lasts_ms(sight, false), 30000); /* longer than patience_ms */
+	assert_int_equal(take_lasts_ms(sight, true), 100);
+	sight.can_await = 1;
+	assert_int_equal(take_lasts_ms(sight, false), 100);
+	sight.can_await = 0;
+	sight.timeout_ms = 10;
+	assert_int_equal(take_lasts_ms(sight, false), 100);
+}
+
 /* What was awaited for an earlier term says nothing of the holders since. */
 static void each_take_awaits_anew(void **)
 {
@@ -242,6 +284,7 @@ int main(void)
 		cmocka_unit_test(old_answer_about_the_term_is_ignored),
 		cmocka_unit_test(take_awaits_the_writes_after_its_last_change),
 		cmocka_unit_test(each_take_awaits_anew),
+		cmocka_unit_test(without_abort_or_reset_the_drain_is_the_command_timeout),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

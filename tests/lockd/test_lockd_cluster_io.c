@@ -19,9 +19,10 @@
 #include "lockd/daemon/lockd_parts.h"
 #include "lockd/locks/lock_io.h"
 
-#define WITH_DRAIN(time)                                                                           \
-	"CLUSTER_NAME c\nCLUSTER_LOCK_LUN /dev/lock\nIO_DRAIN_TIME " time "\n"                     \
+#define WITH(line)                                                                                 \
+	"CLUSTER_NAME c\nCLUSTER_LOCK_LUN /dev/lock\n" line "\n"                                   \
 	"NODE_NAME a\nHEARTBEAT_IP 127.0.0.1\nNODE_NAME b\nHEARTBEAT_IP 127.0.0.2\n"
+#define WITH_DRAIN(time) WITH("IO_DRAIN_TIME " time)
 
 static char folder[] = "/tmp/holdfast-test-XXXXXX";
 
@@ -57,6 +58,27 @@ static void only_a_longer_drain_counts_before_the_restart(void **)
 		fail_msg("%s", err.text);
 	assert_int_equal(drain_ms_after(WITH_DRAIN("3s")), 5000);
 	assert_int_equal(drain_ms_after(WITH_DRAIN("20s")), 20000);
+	assert_true(lockd.options.has_drain);
+	drain_ms_after(WITH(""));
+	assert_false(lockd.options.has_drain);
+	drain_ms_after(WITH_DRAIN("500ms"));
+	assert_true(lockd.options.has_drain);
+}
+
+static void a_drain_that_equals_the_default_still_counts_as_set(void **)
+{
+	char *argv[] = {
+		"lockd", "--disk", "/dev/lock", "--node", "1", "--drain", "2000", nullptr
+	};
+	char *without[] = { "lockd", "--disk", "/dev/lock", "--node", "1", nullptr };
+	struct lockd_options options;
+	struct err err;
+
+	assert_int_equal(lockd_options_parse(&options, 7, argv, &err), 0);
+	assert_true(options.has_drain);
+	assert_int_equal(lockd_options_parse(&options, 5, without, &err), 0);
+	assert_false(options.has_drain);
+	assert_int_equal(options.drain_ms, 2000);
 }
 
 static int begin(void **)
@@ -87,6 +109,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_a_longer_drain_counts_before_the_restart),
+		cmocka_unit_test(a_drain_that_equals_the_default_still_counts_as_set),
 	};
 
 	return cmocka_run_group_tests(tests, begin, end);
