@@ -24,6 +24,8 @@ const struct option_row cluster_create_options[] = {
 	  .flag = &wish.is_fast },
 	{ "member-timeout", 0, "SECONDS", "or after so long", .seconds = &wish.member_ms,
 	  .least = TIMING_MEMBER_MIN_MS, .most = TIMING_MEMBER_MAX_MS },
+	{ "drain", 0, "SECONDS", "how late a write of a lost node may land: IO_DRAIN_TIME",
+	  .seconds = &wish.drain_ms, .least = 1, .most = 600000 },
 	{ "watchdog", 0, "SECONDS",
 	  "the longest timeout of a node's watchdog, or \"none\"; default: 10",
 	  .text = &wish.watchdog },
@@ -51,9 +53,9 @@ static int create(struct admin *admin)
 	    (wish.fence_path && draft_power_check(admin, &draft, wish.fence_path)))
 		return admin->err.rc;
 	for (unsigned g = 0; g < draft.conf.guards_count; g++)
-		if (draft_guard_examine(admin, draft.conf.guards[g].url))
+		if (draft_guard_find(admin, draft.conf.guards[g].url))
 			return admin->err.rc;
-	if (setup_found(admin, &draft) || setup_form(admin))
+	if (setup_found(admin, &draft, false) || setup_form(admin))
 		return admin->err.rc;
 	admin_say(admin, "next", "See how well it is protected: holdfast status");
 	return 0;

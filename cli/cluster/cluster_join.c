@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/cluster/cmd_cluster.h"
+#include "cli/cluster/disk_checks.h"
 #include "cli/cluster/invitation.h"
 #include "cli/cluster/setup.h"
 #include "cli/common/ask.h"
@@ -113,7 +114,8 @@ static int offer_check(struct guest *guest, const json_t *offer)
 	if (statvfs(path, &room) == 0 && room.f_blocks && !room.f_bfree)
 		return ADMIN_FAIL(admin, RC_STATE, "make room there, and join again", "%s: %s",
 				  path, strerror(ENOSPC));
-	return disks_check(admin, &guest->draft.conf, offer);
+	return disks_check(admin, &guest->draft.conf, offer)
+		       ?: disk_checks_run(admin, admin->self, &guest->draft.conf, nullptr);
 }
 
 static int secrets_take(struct guest *guest, const json_t *secrets)

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/conf.h"
+#include "cli/cluster/disk_checks.h"
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_outlets.h"
 #include "failover/client/device_name_io.h"
@@ -18,12 +19,8 @@
 #include "fence-agents/fencer/fence_effect.h"
 #include "host/disk/iscsi_url.h"
 #include "host/trust.h"
-#include "reservations/pr_client_io.h"
 
-enum {
-	NUMBERS_BYTES = 512, /* what draft_number() may add */
-	OPEN_MS = 5000,
-};
+enum { NUMBERS_BYTES = 512 }; /* what draft_number() may add */
 
 int draft_is_applied(void)
 {
@@ -79,23 +76,9 @@ int draft_guard_find(struct admin *admin, const char *url)
 
 int draft_guard_examine(struct admin *admin, const char *url)
 {
-	const struct pr_client_options options = {
-		.disk = { .open_timeout_ms = OPEN_MS, .read_only = 1 }, .takes_any_path = 1
-	};
-	struct pr_client *client;
-	struct err err;
-	int rc = draft_guard_find(admin, url);
-
-	if (rc || iscsi_url_is(url))
-		return rc;
-	rc = pr_client_open(url, &options, &client, &err);
-	if (rc == 0)
-		pr_client_close(client);
-	if (rc == RC_UNSUPPORTED)
-		admin_say(admin, "warning",
-			  "warning: %s; a guard keeps no writer out there, and a takeover waits "
-			  "for a fence device or the watchdog",
-			  err.text);
+	if (draft_guard_find(admin, url))
+		return admin->err.rc;
+	disk_checks_advise(admin, url);
 	return 0;
 }
 

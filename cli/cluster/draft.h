@@ -35,7 +35,7 @@ int draft_new_check(struct admin *admin, const struct cluster_file *draft);
 /* Refuse a disk that is to be guarded if this machine lacks its path. From a typo no lost node could be ejected. */
 int draft_guard_find(struct admin *admin, const char *url);
 
-/* The same for a new one. Warn if its path leads to a disk that cannot reserve. */
+/* The same for a new one. Warn of its flaws, such as that it cannot reserve. */
 int draft_guard_examine(struct admin *admin, const char *url);
 
 /* Ask the agents of the file that the fence devices came from. has_power then means that a level cuts power (S9). */
@@ -65,7 +65,7 @@ struct draft_wish {
 	const char *alternate, *watchdog;
 	const char *fence_path; /* a file whose fence devices are taken over */
 	unsigned port;
-	uint32_t member_ms;
+	uint32_t member_ms, drain_ms;
 };
 
 /* Write the text, and leave it unchecked. A draft that is a cluster already only gets the nodes that it lacks. */

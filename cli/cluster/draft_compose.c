@@ -118,6 +118,8 @@ static void whole_add(struct cluster_file *draft, const struct draft_wish *wish,
 	draft_set(draft, "TIMING_PROFILE", wish->is_fast ? "fast" : "default", NULL);
 	if (wish->member_ms)
 		draft_add(draft, "%-23s %ums\n", "MEMBER_TIMEOUT", wish->member_ms);
+	if (wish->drain_ms)
+		draft_add(draft, "%-23s %ums\n", "IO_DRAIN_TIME", wish->drain_ms);
 	if (wish->watchdog) {
 		int is_bare = !wish->watchdog[strspn(wish->watchdog, "0123456789")];
 		char time[32];

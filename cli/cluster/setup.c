@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/cluster/disk_checks.h"
 #include "cli/cluster/invitation.h"
 #include "cli/disk/disk_init.h"
 #include "cluster/client/ring_wire.h"
@@ -206,13 +207,21 @@ static int resume_check(struct admin *admin, const struct cluster_file *draft)
 			  applied.conf.name);
 }
 
-int setup_found(struct admin *admin, struct cluster_file *draft)
+static int first_node_prepare(struct admin *admin, const struct cluster_file *draft,
+			      bool are_disks_checked)
+{
+	if (draft_new_check(admin, draft) || setup_self(admin, &draft->conf) ||
+	    (!are_disks_checked && disk_checks_run(admin, admin->self, &draft->conf, nullptr)))
+		return admin->err.rc;
+	return key_make(admin) ?: setup_disks(admin, &draft->conf, 0);
+}
+
+int setup_found(struct admin *admin, struct cluster_file *draft, bool are_disks_checked)
 {
 	if (draft_number(admin, draft, NULL))
 		return admin->err.rc;
 	if (draft_is_applied() ? resume_check(admin, draft)
-			       : draft_new_check(admin, draft) || setup_self(admin, &draft->conf) ||
-					 key_make(admin) || setup_disks(admin, &draft->conf, 0))
+			       : first_node_prepare(admin, draft, are_disks_checked))
 		return admin->err.rc;
 	for (const struct cluster_arbiter *it = draft->conf.arbiters;
 	     it < draft->conf.arbiters + draft->conf.arbiters_count; it++)

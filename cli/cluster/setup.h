@@ -26,8 +26,9 @@ int setup_apply(struct admin *admin, const struct cluster_file *draft);
 /* Start the clusterd of this node unless it runs, and wait until it answers. Then admin_look(). */
 int setup_start(struct admin *admin);
 
-/* All of that for the first node, from a checked draft. Then invite the others, and wait until they answer. */
-int setup_found(struct admin *admin, struct cluster_file *draft);
+/* All of that for the first node, from a checked draft. Then invite the others, and wait until they answer.
+ * are_disks_checked: the caller has run disk_checks_run() on this node. */
+int setup_found(struct admin *admin, struct cluster_file *draft, bool are_disks_checked);
 
 /* Start all nodes, make the first view if none knows one, and wait until they are members. */
 int setup_form(struct admin *admin);

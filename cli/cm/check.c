@@ -5,6 +5,7 @@
 #include "cli/cm/check.h"
 
 #include "base/timing_cluster.h"
+#include "cli/cluster/disk_checks.h"
 #include "cli/cluster/setup.h"
 #include "cli/cluster/span.h"
 #include "cli/cm/commands.h"
@@ -322,6 +323,19 @@ static int keeps_a_disk(const struct cluster_conf *next, const struct cluster_co
 	return 0;
 }
 
+/* A node that is added checks its disks when it joins. */
+static int nodes_disks_check(struct admin *admin, const struct check *check)
+{
+	const struct cluster_conf *next = &check->draft.conf, *now = &check->applied.conf;
+
+	if (disk_checks_run(admin, admin->self, next, now))
+		return admin->err.rc;
+	FOR_EACH_NODE (n, next->node_set & now->node_set & ~node_bit(admin->self))
+		if (disk_checks_run(admin, n, next, now))
+			return admin->err.rc;
+	return 0;
+}
+
 /* A lock disk that stays is not touched, so that its failure hinders no change (S8). */
 static int machine_check(struct admin *admin, struct check *check)
 {
@@ -335,6 +349,8 @@ static int machine_check(struct admin *admin, struct check *check)
 		if (draft_guard_find(admin, next->guards[g].url))
 			admin_say(admin, "warning", "%s:%u: warning: %s; check the path",
 				  check->draft.path, next->guards[g].line, admin->err.text);
+	if (nodes_disks_check(admin, check))
+		return admin->err.rc;
 	check->has_new_disks = next->disks_count != now->disks_count;
 	for (unsigned d = 0; d < next->disks_count && !check->has_new_disks; d++)
 		check->has_new_disks = strcmp(next->nodes[admin->self].disks[d],

@@ -228,7 +228,7 @@ static int cluster_apply(struct admin *admin)
 		return change(admin);
 	if (has_formed(admin))
 		return same_apply(admin);
-	if (setup_found(admin, &check.draft))
+	if (setup_found(admin, &check.draft, true))
 		return admin->err.rc;
 	admin_say(admin, "done", "The configuration is applied. Start the cluster: cmruncl");
 	return 0;

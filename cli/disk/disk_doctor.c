@@ -14,13 +14,16 @@
 #include "diskhb/area.h"
 #include "diskhb/key_io.h"
 #include "host/clock.h"
+#include "host/disk/iscsi_url.h"
 #include "host/machine.h"
 
 enum { TIMEOUT_DEFAULT_MS = 60000 };
 
 const char *doctor_name(const struct doctor_disk *disk)
 {
-	return disk->disk ? disk_name(disk->disk->disk) : disk->url;
+	if (disk->disk)
+		return disk_name(disk->disk->disk);
+	return disk->shown[0] ? disk->shown : disk->url;
 }
 
 int64_t doctor_request_ms(const struct doctor *doctor)
@@ -207,7 +210,8 @@ static void disk_examine(struct doctor *doctor, size_t i)
 	disk_turn_to(doctor, disk);
 	disk->session.timeout_ms = doctor_request_ms(doctor);
 	relations_tell(doctor, disk);
-	doctor_device(doctor);
+	doctor_device(doctor, disk_facts(disk->disk->disk));
+	doctor_cache(doctor);
 	doctor_latency(doctor, mono_add_ms(now, share_ms));
 	doctor_pr(doctor);
 	if (disk->has_area)
@@ -248,11 +252,26 @@ static void disks_examine(struct doctor *doctor)
 	output_end(&doctor->report.out);
 }
 
+static void disks_check_quickly(struct doctor *doctor)
+{
+	for (size_t i = 0; i < doctor->count; i++) {
+		disk_turn_to(doctor, &doctor->disks[i]);
+		output_line(&doctor->report.out, STYLE_HEADING, "%s",
+			    doctor_name(&doctor->disks[i]));
+		output_begin(&doctor->report.out, nullptr, 3);
+		doctor_quick(doctor);
+		output_end(&doctor->report.out);
+	}
+}
+
 static unsigned given_node; /* 0: find out */
+static const char *given_use;
 
 const struct option_row disk_doctor_options[] = {
 	{ "node", 0, "N", "the number of this node", .number = &given_node, .least = 1,
 	  .most = NODES_MAX },
+	{ "as", 0, "lock|data", "only the quick checks of create and apply, for such a disk",
+	  .text = &given_use, .words = "lock|data" },
 	{ .rows = options_timeout },
 	{ .rows = options_output },
 	{ 0 },
@@ -270,14 +289,25 @@ int disk_doctor_command(struct cli *cli)
 		abort();
 	doctor->cli = cli;
 	doctor->wanted_node = given_node;
+	doctor->use = DISK_USE_ANY;
+	if (given_use)
+		doctor->use = strcmp(given_use, "lock") == 0 ? DISK_USE_LOCK : DISK_USE_DATA;
 	doctor->count = cli->args_count;
 	doctor->until = mono_add_ms(clock_now(),
 				    cli->timeout_ms ? cli->timeout_ms : TIMEOUT_DEFAULT_MS);
 	machine_random(&doctor->nonce, sizeof doctor->nonce);
-	for (size_t i = 0; i < doctor->count; i++)
-		doctor->disks[i].url = cli->args[i];
+	for (size_t i = 0; i < doctor->count; i++) {
+		struct doctor_disk *disk = &doctor->disks[i];
+
+		disk->url = cli->args[i];
+		if (iscsi_url_is(disk->url))
+			iscsi_url_show(disk->url, disk->shown, sizeof disk->shown);
+	}
 	report_begin(&doctor->report, cli);
-	disks_examine(doctor);
+	if (doctor->use == DISK_USE_ANY)
+		disks_examine(doctor);
+	else
+		disks_check_quickly(doctor);
 	output_line(&doctor->report.out, STYLE_HEADING, "Verdict");
 	for (size_t i = 0; i < doctor->count; i++)
 		report_verdict(&doctor->report, doctor_name(&doctor->disks[i]),

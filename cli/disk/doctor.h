@@ -13,6 +13,7 @@
 
 #include "cli/common/command.h"
 #include "cli/disk/disk_session.h"
+#include "cli/disk/doctor_check.h"
 #include "cli/disk/report.h"
 #include "host/disk_identity.h"
 
@@ -36,6 +37,7 @@ struct doctor_times {
 
 struct doctor_disk {
 	const char *url;
+	char shown[512];	     /* an iSCSI URL without its password; else empty */
 	struct disk_session session; /* of this path alone */
 	int is_begun;		     /* session has to be closed */
 	struct session_disk *disk;   /* NULL: could not be opened */
@@ -49,6 +51,7 @@ struct doctor_disk {
 struct doctor {
 	const struct cli *cli;
 	unsigned wanted_node; /* --node; 0: find out */
+	enum disk_use use;    /* only the quick checks for this use; DISK_USE_ANY: everything */
 	struct cli one;	      /* with one URL, for the session of a disk */
 	struct report report;
 	mono_t until;
@@ -73,7 +76,11 @@ int64_t doctor_request_ms(const struct doctor *doctor);
 
 /* ---- doctor_device.c: what the disk at hand is, as a device ---- */
 
-void doctor_device(struct doctor *doctor);
+/* What opening the disk has shown. It sends no command. */
+void doctor_device(struct doctor *doctor, const struct disk_facts *facts);
+
+/* Flush its write cache. */
+void doctor_cache(struct doctor *doctor);
 
 /* ---- doctor_latency.c: how fast it is, and whether that is fast enough ---- */
 
@@ -93,7 +100,15 @@ void doctor_others(struct doctor *doctor);
 
 /* ---- doctor_pr.c: reservations ---- */
 
+/* What is known to be wrong with this kind of target or path. It sends no command. */
+void doctor_flaws(struct doctor *doctor, const struct disk_facts *facts);
+
 void doctor_pr(struct doctor *doctor);
+
+/* ---- doctor_check.c ---- */
+
+/* Open the disk at hand, and run only the quick checks for doctor->use. */
+void doctor_quick(struct doctor *doctor);
 
 /* ---- doctor_lockd.c: the daemon of this node, and through it all others ---- */
 

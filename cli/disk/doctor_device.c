@@ -184,12 +184,13 @@ static enum cache cache_by_kernel(const char *url)
 	return cache;
 }
 
-static void cache_tell(struct doctor *doctor, const struct disk_facts *facts)
+void doctor_cache(struct doctor *doctor)
 {
 	static const char *const words[] = { [CACHE_UNKNOWN] = "unknown",
 					     [CACHE_OFF] = "off",
 					     [CACHE_ON] = "on" };
 	struct session_disk *disk = doctor->at_hand->disk;
+	const struct disk_facts *facts = disk_facts(disk->disk);
 	json_t *members = json_object();
 	enum cache cache;
 	mono_t before;
@@ -223,13 +224,10 @@ static void cache_tell(struct doctor *doctor, const struct disk_facts *facts)
 			    (long long)took_us / 1000, (long long)took_us % 1000);
 }
 
-void doctor_device(struct doctor *doctor)
+void doctor_device(struct doctor *doctor, const struct disk_facts *facts)
 {
-	const struct disk_facts *facts = disk_facts(doctor->at_hand->disk->disk);
-
 	report_progress(&doctor->report, "%s: what it is", doctor_name(doctor->at_hand));
 	identity_tell(doctor, facts);
 	sectors_tell(doctor, facts);
 	direct_tell(doctor, facts);
-	cache_tell(doctor, facts);
 }

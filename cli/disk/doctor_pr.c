@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cli/disk/doctor.h"
+#include "diskhb/write_order.h"
 #include "host/multipath.h"
 #include "host/nexus.h"
 #include "reservations/pr_ability_io.h"
@@ -48,20 +49,41 @@ static void ability_tell(struct doctor *doctor, const struct pr_ability *ability
 		    forgets ? "APTPL (a power loss of the target forgets all)" : "", state);
 }
 
+/* A flaw that costs a data disk its protection or its speed. For a lock disk it does not matter. */
+static enum report_level data_flaw_level(const struct doctor *doctor)
+{
+	return doctor->use == DISK_USE_DATA ? REPORT_DOUBT : REPORT_NOTE;
+}
+
 static void late_writes_tell(struct doctor *doctor, const struct disk_facts *facts)
 {
-	if (!facts->is_tgtd || facts->can_await)
+	const bool is_lock_disk = doctor->use == DISK_USE_LOCK || doctor->at_hand->has_area;
+	struct err err;
+
+	if (write_order_check(facts, &err) == 0)
 		return;
-	if (facts->has_scsi)
-		report_find(&doctor->report, "late writes", REPORT_NOTE, NULL,
-			    "log in to tgtd from this machine, or let IO_DRAIN_TIME cover the "
-			    "slowest write",
-			    "tgtd cannot abort them, and a hypervisor lets nobody await them");
-	else
+	if (doctor->use != DISK_USE_DATA)
+		report_err(&doctor->report, "write order",
+			   is_lock_disk ? REPORT_UNFIT : REPORT_NOTE, &err);
+	if (!is_lock_disk && facts->has_scsi)
 		report_find(
-			&doctor->report, "late writes", REPORT_NOTE, NULL,
-			"as a lock disk, name a whole unit by iscsi://",
-			"the kernel repeats a write unseen, while tgtd may still have the first");
+			&doctor->report, "late writes", data_flaw_level(doctor), nullptr,
+			"log in to tgtd from this machine to avoid that",
+			"tgtd cannot abort them, and a hypervisor lets nobody await them, so a "
+			"takeover waits for IO_DRAIN_TIME if set, else for the command timeout");
+}
+
+void doctor_flaws(struct doctor *doctor, const struct disk_facts *facts)
+{
+	late_writes_tell(doctor, facts);
+	if (pr_disk_is_unfit(facts))
+		report_find(&doctor->report, "reservations", data_flaw_level(doctor), nullptr,
+			    nullptr, "none that count: istgt keeps no ejected node out");
+	if (pr_disk_is_leaky(facts))
+		report_find(&doctor->report, "discards", data_flaw_level(doctor), nullptr,
+			    "turn thin_provisioning off",
+			    "tgtd lets an ejected node discard data, so a takeover needs another "
+			    "proof");
 }
 
 void doctor_pr(struct doctor *doctor)
@@ -71,7 +93,7 @@ void doctor_pr(struct doctor *doctor)
 	struct multipath map;
 	struct err err;
 
-	late_writes_tell(doctor, disk_facts(disk->disk->disk));
+	doctor_flaws(doctor, disk_facts(disk->disk->disk));
 	if (multipath_read(disk->url, &map)) {
 		report_find(&doctor->report, "reservations", REPORT_NOTE, NULL,
 			    "examine one of its paths; see multipath -ll",
@@ -83,16 +105,8 @@ void doctor_pr(struct doctor *doctor)
 			    "none: it takes no SCSI commands");
 		return;
 	}
-	if (pr_disk_is_unfit(disk_facts(disk->disk->disk))) {
-		report_find(&doctor->report, "reservations", REPORT_NOTE, NULL, NULL,
-			    "none that count: istgt keeps no ejected node out");
+	if (pr_disk_is_unfit(disk_facts(disk->disk->disk)))
 		return;
-	}
-	if (pr_disk_is_leaky(disk_facts(disk->disk->disk)))
-		report_find(&doctor->report, "discards", REPORT_NOTE, NULL,
-			    "turn thin_provisioning off",
-			    "tgtd lets an ejected node discard data, so a takeover needs another "
-			    "proof");
 	report_progress(&doctor->report, "%s: reservations", doctor_name(disk));
 	if (pr_ability_probe(disk->url, nexus_of_ability(), doctor_request_ms(doctor), &ability,
 			     &err) == 0)

@@ -64,12 +64,6 @@ static void finding_tell(struct report *report, const char *check, enum report_l
 		*report->disk_level = level;
 	if (report->level < level)
 		report->level = level;
-	snprintf(line, sizeof line, "%s%s%s", text, next && *next ? "; " : "", next ? next : "");
-	output_row(&report->out,
-		   (const struct output_cell[]){ { check, STYLE_PLAIN },
-						 { levels[level].word, levels[level].style },
-						 { line, STYLE_PLAIN } },
-		   3);
 	object_put_text(&report->out, object, "kind", "check");
 	object_put_text(&report->out, object, "disk", report->disk);
 	object_put_text(&report->out, object, "check", check);
@@ -79,6 +73,16 @@ static void finding_tell(struct report *report, const char *check, enum report_l
 	if (members && json_object_update_missing(object, members) != 0)
 		report->out.lost = 1;
 	json_decref(members);
+	if (report->findings) {
+		json_array_append_new(report->findings, object);
+		return;
+	}
+	snprintf(line, sizeof line, "%s%s%s", text, next && *next ? "; " : "", next ? next : "");
+	output_row(&report->out,
+		   (const struct output_cell[]){ { check, STYLE_PLAIN },
+						 { levels[level].word, levels[level].style },
+						 { line, STYLE_PLAIN } },
+		   3);
 	output_object(&report->out, object);
 }
 
@@ -97,7 +101,8 @@ void report_find(struct report *report, const char *check, enum report_level lev
 void report_err(struct report *report, const char *check, enum report_level level,
 		const struct err *err)
 {
-	finding_tell(report, check, level, NULL, err->text, err->next);
+	finding_tell(report, check, level, json_pack("{s:s}", "error", rc_word(err->rc)), err->text,
+		     err->next);
 }
 
 void report_verdict(struct report *report, const char *disk, enum report_level level)

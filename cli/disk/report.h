@@ -26,6 +26,7 @@ struct report {
 	enum report_level level;
 	const char *disk; /* that findings are about; NULL: all of them together */
 	enum report_level *disk_level;
+	json_t *findings;   /* if set, findings are appended to this array instead of printed */
 	int is_terminal;    /* progress is shown on stderr */
 	int shows_progress; /* something stands on the line */
 };

@@ -118,6 +118,19 @@ static const char *disk_damage(const struct survey *survey, const json_t *disk)
 	return NULL;
 }
 
+/* create and apply refuse such a lock disk, but a cluster may have it already. */
+static void unsafe_disk_report(struct survey *survey, const char *url, const json_t *unsafe)
+{
+	char next[TEXT_BYTES];
+
+	snprintf(next, sizeof next, "%s: %s",
+		 survey->is_clustered ? "cmgetconf, change CLUSTER_LOCK_LUN, cmapplyconf"
+				      : "change --disk of lockd",
+		 member_text(unsafe, "next"));
+	survey_find(survey, SURVEY_UNPROTECTED, "two nodes could both win a lock", next, "%s: %s",
+		    url, member_text(unsafe, "text"));
+}
+
 static void disk_look(struct survey *survey, const json_t *disk)
 {
 	const char *url = member_text(disk, "url"), *state = member_text(disk, "state");
@@ -135,6 +148,8 @@ static void disk_look(struct survey *survey, const json_t *disk)
 		survey_find(survey, SURVEY_DEGRADED,
 			    "such records are not obeyed, but can hold up a takeover", DAMAGE_NEXT,
 			    "%s", damage);
+	if (json_object_get(disk, "unsafe"))
+		unsafe_disk_report(survey, url, json_object_get(disk, "unsafe"));
 	if (strcmp(state, "good") == 0)
 		return;
 	/* S8: under clusterd, locks rest on the lease of the view. */
@@ -176,6 +191,13 @@ static int guard_disk_look(struct survey *survey, const json_t *guard, const jso
 		    "%s: %s", url, text);
 	if (member_is(guard, "state", "ejected"))
 		return json_is_true(reserves);
+	if (member_number(disk, "drain_ms"))
+		survey_find(
+			survey, SURVEY_ADVICE, "a takeover or a move takes that much longer",
+			"if no write can last that long, set IO_DRAIN_TIME, or --drain of lockd",
+			"%s can neither abort writes nor be reset, so a new holder waits %lld s "
+			"for them",
+			url, member_number(disk, "drain_ms") / 1000);
 	if (member_is_true(disk, "leaky"))
 		survey_find(survey, SURVEY_DEGRADED, "a takeover needs another proof",
 			    "stop its users, turn thin_provisioning off in tgtd, and restart each "

@@ -37,6 +37,7 @@
 	X(waiver)	/* daemon/waiver_io.c */ \
 	X(table)	/* daemon/table_io.c */ \
 	X(packages)	/* daemon/packages_io.c */ \
+	X(disk_check)	/* daemon/disk_check_io.c */ \
 	X(config)	/* daemon/config_io.c */ \
 	X(operator)	/* daemon/operator_io.c */
 /* clang-format on */

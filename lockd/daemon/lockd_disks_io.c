@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #include "diskhb/area.h"
+#include "diskhb/write_order.h"
 #include "host/clock.h"
 #include "host/disk_identity.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
@@ -185,6 +186,7 @@ static void path_accept(struct path *path, const struct hb_area *area)
 	unsigned d = area->super.disk_index - 1U;
 	struct lockd_disk *slot = &lockd->disks[d];
 	const struct hb_io_disk heartbeat_disk = { .disk = path->disk, .area = &slot->area };
+	struct err unsafe;
 
 	assert(d < DISKS_MAX && !slot->disk);
 	slot->disk = path->disk;
@@ -198,11 +200,9 @@ static void path_accept(struct path *path, const struct hb_area *area)
 		lockd->super = area->super;
 		lockd->layout = area->layout;
 	}
-	if (disk_facts(path->disk)->is_tgtd && !disk_facts(path->disk)->can_await) /* S7 */
-		daemon_log(DAEMON_WARN,
-			   "%s: after a broken session tgtd can let an old write undo a newer one; "
-			   "name a whole unit by iscsi://",
-			   disk_name(path->disk));
+	if (write_order_check(disk_facts(path->disk), &unsafe))
+		daemon_log(DAEMON_WARN, "%s: %s; %s", disk_name(path->disk), unsafe.text,
+			   unsafe.next);
 	if (!lockd->state)
 		return; /* the parts have not begun */
 	lockd_say(lockd, DAEMON_INFO, "disk %u is there: %s", d + 1, disk_name(path->disk));
@@ -562,6 +562,7 @@ static json_t *path_json(const struct path *path)
 {
 	json_t *object = json_object();
 	const struct lockd_disk *slot = path->slot;
+	struct err unsafe;
 
 	if (path->state != PATH_OPEN) {
 		json_object_set_new(object, "state", json_string(path_word(path)));
@@ -574,6 +575,10 @@ static json_t *path_json(const struct path *path)
 	json_object_set_new(object, "forged",
 			    json_boolean(mono_before(clock_now(), slot->forged_until)));
 	json_object_set_new(object, "id", json_string(disk_facts(path->disk)->id));
+	if (write_order_check(disk_facts(path->disk), &unsafe))
+		json_object_set_new(
+			object, "unsafe",
+			json_pack("{s:s, s:s}", "text", unsafe.text, "next", unsafe.next));
 	json_object_set_new(object, "requests", json_integer((json_int_t)path->answers));
 	json_object_set_new(object, "failed", json_integer((json_int_t)path->faults));
 	json_object_set_new(object, "last_us", json_integer(path->took_ns / 1000));

@@ -315,3 +315,16 @@ until_said() {
 	kill -CONT "${pids[1]}"
 	jq -es 'any(.check == "node" and .level == "unfit" and .node == 2 and (.answered | not))' out
 }
+
+@test "--as: the quick checks change nothing, and show no password" {
+	prepared a
+	cp a before
+	doctor 0 --as lock "$folder/a"
+	found good sectors 512
+	doctor 0 --as data "$folder/a"
+	found doubt reservations "$folder/a"
+	cmp a before
+	doctor 1 --as lock 'iscsi://user%swordfish@127.0.0.1:1/iqn.2026-11.test:x/1'
+	found unfit open password
+	run ! grep swordfish out
+}

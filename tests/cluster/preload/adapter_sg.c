@@ -6,6 +6,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <scsi/scsi.h>
 #include <scsi/sg.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "base/bigendian.h"
 #include "tests/cluster/preload/adapter.h"
 
 static int command_pass(const char *device, struct sg_io_hdr *io)
@@ -45,6 +47,33 @@ static int command_pass(const char *device, struct sg_io_hdr *io)
 		memcpy(io->dxferp, command.data, command.bytes);
 	}
 	return 0;
+}
+
+/* A READ (10) or WRITE (10) of a lock disk can be longer than struct adapter_command. */
+static int transfer_pass(const char *device, struct sg_io_hdr *io)
+{
+	constexpr unsigned SECTOR_BYTES = 512;
+	constexpr unsigned PIECE_BYTES = 24 * SECTOR_BYTES;
+	const struct sg_io_hdr whole = *io;
+	uint8_t cdb[10];
+	int rc = 0;
+
+	if (io->dxfer_len <= PIECE_BYTES || (io->cmdp[0] != READ_10 && io->cmdp[0] != WRITE_10))
+		return command_pass(device, io);
+	memcpy(cdb, whole.cmdp, sizeof cdb);
+	io->cmdp = cdb;
+	io->status = 0;
+	for (unsigned done = 0; !rc && !io->status && done < whole.dxfer_len; done += PIECE_BYTES) {
+		io->dxferp = (uint8_t *)whole.dxferp + done;
+		io->dxfer_len = MIN(PIECE_BYTES, whole.dxfer_len - done);
+		be_put32(cdb + 2, be_get32(whole.cmdp + 2) + done / SECTOR_BYTES);
+		be_put16(cdb + 7, (uint16_t)(io->dxfer_len / SECTOR_BYTES));
+		rc = command_pass(device, io);
+	}
+	io->cmdp = whole.cmdp;
+	io->dxferp = whole.dxferp;
+	io->dxfer_len = whole.dxfer_len;
+	return rc;
 }
 
 char *realpath(const char *path, char *real)
@@ -79,7 +108,7 @@ int ioctl(int fd, unsigned long request, ...)
 		return next(fd, request, argument);
 	}
 	if (request == SG_IO)
-		return command_pass(device, argument);
+		return transfer_pass(device, argument);
 	*(int *)argument = 30527;
 	return 0;
 }

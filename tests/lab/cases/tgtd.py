@@ -83,7 +83,7 @@ def write_same(lab):
     lab.check(not zeroes(), "it cannot any more, not even after a rescan")
 
 
-@case("a lock disk on a device that is mapped onto tgtd gets a warning", bound=300)
+@case("a lock disk on a device that is mapped onto tgtd is unfit, and lockd serves it with a warning", bound=300)
 def mapped(lab):
     device = "/dev/dm-0"
     node = lockd.Node(lab, "a", 1, [lab.lun()], device=device, files=lab.unpacked(["/sbin/dmsetup"]))
@@ -91,6 +91,6 @@ def mapped(lab):
         module dm-round-robin
         dmsetup create --noudevsync lock --table "0 $(cat /sys/block/sda/size) linear /dev/sda 0"
         holdfast disk init --name lab --nodes 4 {device}
-        holdfast disk doctor {device} | grep 'repeats a write unseen'""", within=120)
+        holdfast disk doctor --as lock {device} | grep 'unfit .*behind multipath, a partition'""", within=120)
     node.start()
     lab.check(any("undo a newer one" in line.text for line in node.lockd.lines), "lockd warns")
