@@ -44,9 +44,9 @@ create() {
 }
 
 @test "a new guard that cannot reserve gets a warning" {
-	truncate -s 1M plain
+	truncate -s 1M plain lock
 	run ! holdfast cluster create a=127.0.0.1 b=127.0.0.2 --node a --lock "$PWD/lock" --guard "db=$PWD/plain" --timeout 0.1
-	[[ $output == *"warning: $PWD/plain takes no SCSI commands"* ]]
+	[[ $output == *"warning: on a, $PWD/plain takes no SCSI commands"* ]]
 }
 
 @test "a template of Serviceguard with all its comments keeps its line numbers" {
