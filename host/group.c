@@ -93,6 +93,14 @@ int group_begin(struct err *err)
 	if (hierarchy == -EPERM)
 		return err_set(err, RC_PRIVILEGE, "run it as root, and not in a container",
 			       "control groups: no right to make a hierarchy of them");
+	/* cgroup1_parse_param() of the kernel answers so to the option "name". */
+	if (hierarchy == -ENOENT)
+		return err_set(
+			err, RC_UNSUPPORTED,
+			"take \"named\" out of that option on the kernel's command line, and "
+			"reboot; cgroup_no_v1=all may stay",
+			"control groups: the boot option cgroup_no_v1=named forbids the "
+			"hierarchy that Holdfast needs");
 	if (hierarchy < 0)
 		return err_set(err, RC_UNSUPPORTED,
 			       "it needs Linux 5.2 with named hierarchies (see cgroups(7))",
