@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <getopt.h>
 #include <stdlib.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include "cluster/client/clusterd_client_io.h"
@@ -81,6 +82,16 @@ static const char *variable(const char *name)
 
 /* ---- attributes ---- */
 
+/* Without Pacemaker, ocf_local_nodename() gives `uname -n`, which need not be the node's name in
+ * the cluster. Some agents turn that to lower case. */
+static bool is_own_node(const char *node)
+{
+	struct utsname host;
+
+	return strcmp(node, "localhost") == 0 || strcmp(node, "auto") == 0 ||
+	       (uname(&host) == 0 && strcasecmp(node, host.nodename) == 0);
+}
+
 /* A package has one score for promotion, which Pacemaker would call master-RESOURCE. Returns the name of the value. */
 static const char *name_settle(void)
 {
@@ -103,7 +114,7 @@ static const char *name_settle(void)
 		snprintf(score, sizeof score, "master-%s", own ?: variable("SG_PACKAGE_NAME"));
 		given.name = score;
 	}
-	if (!given.node || strcmp(given.node, "localhost") == 0 || strcmp(given.node, "auto") == 0)
+	if (!given.node || is_own_node(given.node))
 		given.node = variable("SG_NODE");
 	return name;
 }

@@ -142,6 +142,14 @@ sys.exit(subprocess.call(sys.argv[1:]))' "$HOLDFAST_BUILD/libexec/holdfast/compa
 	run -64 crm crm_node -R a
 }
 
+@test "an agent that calls this node by its host name sets the attribute of this node" {
+	SG_NODE=a HA_SBIN_DIR=$HOLDFAST_BUILD/libexec/holdfast/compat unshare --uts sh -ec 'hostname Db1.example.org
+		$HA_SBIN_DIR/crm_attribute -N "$(uname -n)" -n host -v 1
+		$HA_SBIN_DIR/attrd_updater -N db1.example.org -n lower -U 2
+		! $HA_SBIN_DIR/crm_attribute -N db2.example.org -n host -v 3'
+	[ "$(crm crm_attribute -N a -n host -Gq) $(crm crm_attribute -N a -n lower -Gq)" = '1 2' ]
+}
+
 @test "value++ counts, and a query has the name that was asked for" {
 	crm crm_attribute -N a -n count -v value++
 	crm crm_attribute -N a -n count -v value+=4
