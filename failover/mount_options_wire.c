@@ -6,9 +6,18 @@
 
 #include <string.h>
 
+/* A word that ends in "=" stands for that option with any value but an empty one. */
+static bool is_word(const char *text, size_t length, const char *word)
+{
+	const size_t own = strlen(word);
+
+	return (own && word[own - 1] == '=' ? length > own : length == own) &&
+	       strncmp(text, word, own) == 0;
+}
+
 static int is_among(const char *text, size_t length, const char *const *words)
 {
-	while (*words && (length != strlen(*words) || strncmp(text, *words, length) != 0))
+	while (*words && !is_word(text, length, *words))
 		words++;
 	return *words != NULL;
 }
@@ -78,6 +87,16 @@ static size_t last_of(const char *list, const char *const *words)
 int options_have(const char *list, const char *word)
 {
 	return last_of(list, (const char *const[]){ word, NULL }) != 0;
+}
+
+const char *options_find(const char *list, const char *name, size_t *length)
+{
+	const size_t place = last_of(list, (const char *const[]){ name, nullptr });
+
+	if (!place)
+		return nullptr;
+	*length = word_length(list + place - 1);
+	return list + place - 1;
 }
 
 int options_are_read_only(const char *list)

@@ -7,10 +7,16 @@
 #ifndef HOLDFAST_MOUNT_OPTIONS_WIRE_H
 #define HOLDFAST_MOUNT_OPTIONS_WIRE_H
 
+#include <stddef.h>
+
 /* Has it only lists of -o, and flags without an argument? Then the calls below read it as mount(8) does. */
 int options_are_plain(const char *list);
 
 int options_have(const char *list, const char *word);
+
+/* The last option that begins with `name`, such as "uid=", and has a value. nullptr: there is none.
+ * *length is that of name and value together. */
+const char *options_find(const char *list, const char *name, size_t *length);
 
 /* Of "ro" and "rw" the last counts. */
 int options_are_read_only(const char *list);

@@ -17,6 +17,7 @@
 #include "failover/client/awake_io.h"
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/mount_secret_io.h"
 #include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/unit.h"
@@ -384,7 +385,7 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 
 	agent_prepare(&agent, keeper, resource);
 	if (settings_check(keeper, resource, err) || mask_check(&agent, err) ||
-	    bare_validate(keeper->package, resource, err))
+	    bare_validate(keeper->package, resource, err) || mount_secret_validate(resource, err))
 		return err->rc;
 	if (agent.form != AGENT_OCF)
 		return trust_check(agent.path, TRUST_PROGRAM, err) ?: boot_check(&agent, err);

@@ -23,6 +23,7 @@
 #include "failover/client/awake_io.h"
 #include "failover/client/device_name_io.h"
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/mount_secret_io.h"
 #include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/source_io.h"
 #include "failover/keeper/storage.h"
@@ -291,7 +292,7 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	if (path_is_needed(resource) && file_system_is_exposed(resource->fs.directory))
 		return exposed_refuse(resource->fs.directory, "a mount that has no device", err);
 	if (links_check(resource->name, resource->fs.directory, err) ||
-	    bare_validate(keeper->package, resource, err) ||
+	    mount_secret_validate(resource, err) || bare_validate(keeper->package, resource, err) ||
 	    storage_owner_check(keeper, resource->name, err) ||
 	    file_system_source_check(keeper, resource->name, resource->fs.mount_options, err))
 		return err->rc;
@@ -489,6 +490,7 @@ static int all_end(const struct keeper *keeper, const struct resource *resource,
 	const int may_hide_copies = !taken->number[0] &&
 				    is_isolated(keeper, resource, taken->point);
 
+	mount_secret_forget(keeper, resource);
 	mount_point_mend(taken->point);
 	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err))
 		return err->rc;
@@ -566,6 +568,18 @@ static int agent_journal_replay(const struct keeper *keeper, const struct resour
 	return journal_replay(source, err);
 }
 
+static int agent_secret_hide(const struct keeper *keeper, const struct resource *resource,
+			     struct err *err)
+{
+	char options[MOUNT_OPTIONS_BYTES];
+
+	if (mount_secret_hide(keeper, resource, options, err))
+		return err->rc;
+	if (options[0])
+		setenv("OCF_RESKEY_options", options, 1);
+	return 0;
+}
+
 int file_system_agent_take(const struct keeper *keeper, const struct resource *resource,
 			   struct err *err)
 {
@@ -617,7 +631,8 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	/* Its start must mount the device that was checked. */
 	if (!device_name_is_tag(device))
 		environment_set("OCF_RESKEY_device", "%s", source);
-	return taken_write(keeper, resource, is_device ? number : "", NULL, device, point, err);
+	return taken_write(keeper, resource, is_device ? number : "", NULL, device, point, err)
+		       ?: agent_secret_hide(keeper, resource, err);
 }
 
 int file_system_agent_check(const struct keeper *keeper, const struct resource *resource,

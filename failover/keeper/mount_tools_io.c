@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/mount_secret_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/mount_options_wire.h"
 #include "host/clock.h"
@@ -27,7 +28,7 @@ enum {
 struct command {
 	const char *argv[WORDS_MAX + 9];
 	size_t count;
-	char words[PACKAGE_TEXT_MAX];
+	char words[MOUNT_OPTIONS_BYTES];
 };
 
 static void word_add(struct command *command, const char *word)
@@ -182,11 +183,13 @@ int bind_finish(struct mount_bind *bind, int status, struct err *err)
 int mount_run(const struct keeper *keeper, const struct resource *resource, const char *source,
 	      const char *handle, struct err *err)
 {
-	const char *options = resource->fs.mount_options;
 	struct command command = { .argv = { "mount", NO_TABLE }, .count = 2 };
+	char options[MOUNT_OPTIONS_BYTES];
 
+	if (mount_secret_hide(keeper, resource, options, err))
+		return err->rc;
 	type_add(&command, resource);
-	if (options && options[0] && options[0] != '-')
+	if (options[0] && options[0] != '-')
 		word_add(&command, "-o");
 	options_add(&command, options);
 	if (handle)
