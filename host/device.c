@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "host/clock.h"
+#include "host/device_pages.h"
 #include "host/disk_identity.h"
 #include "host/file.h"
 
@@ -530,13 +531,11 @@ static int node_evict(const char *path, struct err *err)
 				?: block_size_set(fd, block);
 	if (fd >= 0)
 		close(fd);
-	if (!error || error == EBUSY)
+	if (!error)
 		return 0;
-	if (error == EINVAL)
-		return err_set(err, RC_UNSUPPORTED, "let nobody read it on a standby",
-			       "%s: with sectors of %d bytes this kernel keeps old pages that a "
-			       "reader has mapped or spliced",
-			       path, sector);
+	/* EINVAL: its sectors are as large as a block may be. EBUSY: kpartx has claimed it. */
+	if (error == EINVAL || error == EBUSY)
+		return device_pages_check(path, err);
 	return err_set(err, RC_UNREACHABLE, "check the device", "%s: cannot empty its cache: %s",
 		       path, strerror(error));
 }
@@ -579,26 +578,6 @@ int device_drain(const char *path, struct err *err)
 	return error ? err_set(err, RC_UNREACHABLE, NULL, "%s: cannot empty its cache: %s", path,
 			       strerror(error))
 		     : 0;
-}
-
-/* The link of an O_PATH descriptor has no permissions. */
-int device_may_be_open(const char *number)
-{
-	glob_t all = { 0 };
-	int is_open = glob("/proc/[0-9]*/{fd,map_files}/*", GLOB_NOSORT | GLOB_BRACE, NULL, &all) !=
-		      0;
-	struct statx file;
-	struct stat link;
-
-	for (size_t i = 0; i < all.gl_pathc && !is_open; i++)
-		is_open = statx(AT_FDCWD, all.gl_pathv[i], AT_STATX_DONT_SYNC, STATX_TYPE, &file) ==
-				  0 &&
-			  S_ISBLK(file.stx_mode) &&
-			  device_is_part_of(makedev(file.stx_rdev_major, file.stx_rdev_minor),
-					    number) &&
-			  lstat(all.gl_pathv[i], &link) == 0 && link.st_mode & S_IRWXU;
-	globfree(&all);
-	return is_open;
 }
 
 enum device_death device_write_off(const char *path)

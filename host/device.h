@@ -110,9 +110,6 @@ enum device_death {
 /* After RC_UNREACHABLE of device_is_free() or device_flush(): drop its cache, if it is dead. */
 enum device_death device_write_off(const char *path);
 
-/* Has a process a descriptor or a memory map of it, or of a partition? Any user can make this slow. */
-int device_may_be_open(const char *number);
-
 /* Write what this node's memory has for it and its partitions, and forget what it has read: another node writes
  * there. The kernel does that only when nobody has it open. 0; RC_PRIVILEGE; RC_UNREACHABLE. */
 int device_flush(const char *path, struct err *err);
@@ -121,8 +118,8 @@ int device_flush(const char *path, struct err *err);
 int device_refresh(const char *path, struct err *err);
 
 /* device_refresh() leaves the pages that a reader has mapped, or spliced into a pipe. This takes those too.
- * Nobody may be writing, for such a write could be lost. They stay if the kernel has claimed the device, as kpartx does with the
- * whole disk. RC_UNSUPPORTED is a warning: it is refreshed, but the kernel allows it only one block size, so they stay. */
+ * Nobody may be writing, for such a write could be lost. RC_BUSY: the kernel cannot take them, as
+ * with sectors of 4 KiB, and there are some. The error names the reader. */
 int device_evict(const char *path, struct err *err);
 
 /* Try to forget what was read of the superblocks of one device, or of all. It harms no user of them, and leaves pages that are mapped or spliced. */

@@ -9,11 +9,18 @@
 #include <linux/dm-ioctl.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "host/file.h"
+
+struct first_target {
+	struct dm_ioctl head;
+	struct dm_target_spec target;
+	char status[512];
+};
 
 static void attribute_read(const char *number, const char *name, char *text, size_t size)
 {
@@ -33,15 +40,17 @@ int mapping_is_suspended(const char *number)
 }
 
 /* Returns whether it has worked. Then `request` has the answer, in `bytes` at most. */
-static int command_exchange(unsigned long command, const char *name, struct dm_ioctl *request,
-			    uint32_t bytes)
+static int command_exchange(unsigned long command, uint32_t flags, const char *name,
+			    struct dm_ioctl *request, uint32_t bytes)
 {
 	const int fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
 	int failed;
 
 	if (fd < 0)
 		return 0;
-	*request = (struct dm_ioctl){ .version = { DM_VERSION_MAJOR, 0, 0 }, .data_size = bytes };
+	*request = (struct dm_ioctl){ .version = { DM_VERSION_MAJOR, 0, 0 },
+				      .data_size = bytes,
+				      .flags = flags };
 	snprintf(request->name, sizeof request->name, "%s", name);
 	failed = ioctl(fd, command, request);
 	close(fd);
@@ -50,7 +59,7 @@ static int command_exchange(unsigned long command, const char *name, struct dm_i
 
 static int command_give(unsigned long command, const char *name, struct dm_ioctl *request)
 {
-	return command_exchange(command, name, request, sizeof *request);
+	return command_exchange(command, 0, name, request, sizeof *request);
 }
 
 static int is_raid(const char *number)
@@ -71,17 +80,26 @@ static int is_raid(const char *number)
 /* "raid1 2 AD ...": the kernel's admin-guide/device-mapper/dm-raid.rst. No other target is asked, for a thin pool would write. */
 int mapping_has_dead_part(const char *number)
 {
-	struct {
-		struct dm_ioctl head;
-		struct dm_target_spec target;
-		char status[512];
-	} answer = { 0 };
+	struct first_target answer = { 0 };
 	char name[DM_NAME_LEN], health[256];
 
 	attribute_read(number, "name", name, sizeof name);
 	return is_raid(number) &&
-	       command_exchange(DM_TABLE_STATUS, name, &answer.head, sizeof answer - 1) &&
+	       command_exchange(DM_TABLE_STATUS, 0, name, &answer.head, sizeof answer - 1) &&
 	       sscanf(answer.status, "raid%*s %*s %255s", health) == 1 && strpbrk(health, "D-");
+}
+
+/* The table of a linear target is "MAJOR:MINOR START". */
+uint64_t mapping_start(const char *number)
+{
+	struct first_target answer = { 0 };
+	char name[DM_NAME_LEN];
+
+	attribute_read(number, "name", name, sizeof name);
+	if (!command_exchange(DM_TABLE_STATUS, DM_STATUS_TABLE_FLAG, name, &answer.head,
+			      sizeof answer - 1))
+		return 0;
+	return strtoull(answer.status + strcspn(answer.status, " "), nullptr, 10);
 }
 
 /* Without DM_SUSPEND_FLAG, DM_DEV_SUSPEND resumes. */

@@ -7,6 +7,8 @@
 #ifndef HOLDFAST_MAPPING_H
 #define HOLDFAST_MAPPING_H
 
+#include <stdint.h>
+
 /* It does not wait. 0 for any other device. */
 int mapping_is_suspended(const char *number);
 
@@ -15,6 +17,9 @@ int mapping_resume(const char *number);
 
 /* Is it a RAID volume of LVM with a part that has failed? It does not wait. */
 int mapping_has_dead_part(const char *number);
+
+/* The sector of its disk at which a partition of kpartx begins. 0: unknown. */
+uint64_t mapping_start(const char *number);
 
 /* By a process, a mount or another device. Also yes if the kernel does not tell. */
 int mapping_may_be_open(const char *name);

@@ -19,6 +19,7 @@
 #include "cli/lock/lock_run.h"
 #include "host/confine.h"
 #include "host/device.h"
+#include "host/device_rescan.h"
 
 /* What the command is told through the gate. */
 struct begin {
@@ -54,8 +55,10 @@ static void devices_refresh(const struct cli *cli)
 	int rc = lock_run_devices_check(cli->args[0], NULL, &err);
 
 	for (unsigned i = 0; i < lock_run_given.devices_count && rc == 0; i++) {
-		rc = device_evict(lock_run_given.devices[i], &err);
-		if (rc == RC_UNSUPPORTED) {
+		const char *path = lock_run_given.devices[i];
+
+		rc = device_evict(path, &err) ?: device_rescan(path, &err);
+		if (rc == RC_STATE) {
 			cli_warn(cli, "%s; %s", err.text, err.next);
 			rc = 0;
 		}

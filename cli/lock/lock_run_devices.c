@@ -6,6 +6,7 @@
 
 #include "cli/lock/lock_run.h"
 #include "host/device.h"
+#include "host/device_openers.h"
 #include "host/json.h"
 #include "host/loop_device.h"
 
@@ -55,6 +56,11 @@ static int devices_check(struct err *err)
 		if (device_number(path, number, err) || device_is_free(path, err) ||
 		    device_has_no_loop(path, number, err))
 			return err->rc;
+		/* The release would wait for this process, which waits for the release. */
+		if (device_is_written_by_caller(number))
+			return err_set(err, RC_BUSY,
+				       "let the command open it, as in sh -c 'COMMAND >DEVICE'",
+				       "%s: was opened for writing outside the lock", path);
 	}
 	return 0;
 }

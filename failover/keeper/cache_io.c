@@ -10,23 +10,23 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/btrfs.h"
 #include "host/clock.h"
 #include "host/device.h"
+#include "host/device_openers.h"
+#include "host/device_rescan.h"
 #include "host/loop_device.h"
 #include "host/mounts.h"
 
-static int cache_evict(const char *path, struct err *err)
+int storage_rescan(const char *path, struct err *err)
 {
-	struct err why;
-	const int rc = device_evict(path, &why);
+	const int rc = device_rescan(path, err);
 
-	if (rc == RC_UNSUPPORTED)
-		keeper_say("%s; %s", why.text, why.next);
-	else if (rc)
-		*err = why;
-	return rc == RC_UNSUPPORTED ? 0 : rc;
+	if (rc == RC_STATE)
+		keeper_say("%s; %s", err->text, err->next);
+	return rc == RC_STATE ? 0 : rc;
 }
 
 /* S11: somebody may have mounted a disk during the wait for the lock.
@@ -42,7 +42,8 @@ int storage_evict(const struct keeper *keeper, struct err *err)
 	for (unsigned i = 0; i < count; i++)
 		if (access(paths[i], F_OK) == 0 &&
 		    (device_may_be_used(paths[i], err) ||
-		     device_loop_check(paths[i], LOOPS_ALL, err) || cache_evict(paths[i], err)))
+		     device_loop_check(paths[i], LOOPS_ALL, err) || device_evict(paths[i], err) ||
+		     storage_rescan(paths[i], err)))
 			return err->rc;
 	return storage_mark_as(keeper, NULL, "evicted", "yes", err);
 }
@@ -61,11 +62,12 @@ static int device_take(const char *name, const char *node, struct taking *taking
 		return err_set(err, rc, "unmount it, and take it out of /etc/fstab",
 			       "%s: is mounted or used elsewhere on this node", name);
 	if (rc || storage_owner_check(taking->keeper, node, err) ||
-	    device_loop_check(node, LOOPS_WRITABLE, err) || cache_evict(node, err))
+	    device_loop_check(node, LOOPS_WRITABLE, err) || device_evict(node, err))
 		return err->rc;
-	if (!storage_is_guarded(taking->keeper, node))
-		snprintf(taking->unguarded + used, sizeof taking->unguarded - used, "%s\n", node);
-	return 0;
+	if (storage_is_guarded(taking->keeper, node))
+		return 0;
+	snprintf(taking->unguarded + used, sizeof taking->unguarded - used, "%s\n", node);
+	return storage_rescan(node, err);
 }
 
 /* udev hears nothing when another node adds a device to a btrfs. */
@@ -120,8 +122,9 @@ int storage_cache_add(const struct keeper *keeper, const struct resource *resour
 static int readers_end(const char *node, const char *number)
 {
 	enum { TRIES = 10, AGAIN_MS = 100 };
+	char names[DEVICE_OPENERS_BYTES];
 
-	for (int i = 0; device_may_be_open(number); i++) {
+	for (int i = 0; device_openers_find(number, OPENERS_ALL, names); i++) {
 		if (i == TRIES || device_write_off(node) != DEVICE_OFFLINE)
 			return 0;
 		mounts_openers_end(number, node, SIGKILL);
@@ -149,15 +152,43 @@ static int cache_end(const struct keeper *keeper, const char *node, struct err *
 	return 0;
 }
 
+/* S5: what a process writes to the raw device would reach the disk after the package has moved.
+ * The wait leaves time to report the cause. lockd waits for the writers of a dependency's disks. */
+static int writers_await(const struct keeper *keeper, const char *node, struct err *err)
+{
+	constexpr int AGAIN_MS = 200;
+	const mono_t until = mono_add_ms(clock_now(), keeper->may_wait ? call_left_ms() / 2 : 0);
+	char number[DEVICE_NUMBER_BYTES], names[DEVICE_OPENERS_BYTES];
+	const char *guarded[CLUSTER_GUARDS_MAX];
+	struct err ignored;
+
+	if (device_number(node, number, &ignored) ||
+	    storage_lies_on(node, guarded, storage_devices_with_bases(keeper, guarded)))
+		return 0;
+	for (bool is_first = true; device_openers_find(number, OPENERS_WRITING, names);
+	     is_first = false) {
+		if (mono_reached(clock_now(), until))
+			return err_set(err, RC_BUSY, "end that process",
+				       "%s: is open for writing in %s", node, names);
+		if (is_first)
+			keeper_say("%s: is open for writing in %s; the stop waits", node, names);
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	return 0;
+}
+
 int storage_caches_end(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
 	char nodes[PATH_MAX], *rest = nodes;
+	/* The stop of a volume group ends whoever has one of its volumes open. */
+	const bool is_volume = volumes_of(keeper, resource->name) != nullptr;
 
 	if (!storage_marked_as(keeper, resource, "cached", nodes, sizeof nodes))
 		return 0;
 	for (const char *node; (node = strsep(&rest, "\n")) && *node;)
-		if (cache_end(keeper, node, err))
+		if ((!is_volume && writers_await(keeper, node, err)) ||
+		    cache_end(keeper, node, err))
 			return err->rc;
 	storage_unmark_as(keeper, resource, "cached");
 	return 0;

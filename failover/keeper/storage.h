@@ -117,9 +117,12 @@ int bare_validate(const struct package *package, const struct resource *resource
 
 /* ---- cache_io.c. These calls may wait for a disk. ---- */
 
-/* Before anything of the package runs: take even those pages of its guarded disks away that a reader holds.
- * RC_BUSY: one is in use. */
+/* Before anything of the package runs: take even those pages of its guarded disks away that a reader holds,
+ * and rescan the disks. RC_BUSY: one is in use, or old pages stay. */
 int storage_evict(const struct keeper *keeper, struct err *err);
+
+/* device_rescan(), whose warning goes to the log. */
+int storage_rescan(const char *path, struct err *err);
 
 /* Before fsck and mount: see that all devices of the file system on `node` are free, and drop what this node has read of them.
  * `name` is for the message. RC_BUSY: one is in use. */
@@ -131,7 +134,7 @@ int storage_cache_add(const struct keeper *keeper, const struct resource *resour
 		      const char *number, struct err *err);
 
 /* When its mounts and its fsck have ended: write the dirty pages of those that are not guarded.
- * RC_BUSY: that has failed, and somebody keeps the cache alive. */
+ * RC_BUSY: that has failed, and somebody keeps the cache alive; or a process can still write. */
 resource_call storage_caches_end;
 
 /* ---- thaw_io.c ---- */

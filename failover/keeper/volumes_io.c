@@ -237,7 +237,9 @@ struct group_facts {
 	struct scope scope;   /* in which they were read */
 	char owner[ID_BYTES]; /* its system ID; empty: none */
 	char uuid[UUID_BYTES];
+	struct scope unguarded; /* its physical volumes on other disks than the guarded ones */
 	int activates_itself, is_guarded, lacks_disk;
+	bool ignores_devices_file;
 };
 
 /* S12: for a group without any guarded disk. LVM may filter those out, and show a namesake. With several groups nothing
@@ -273,7 +275,8 @@ static int group_ask(const struct keeper *keeper, const struct resource *resourc
 			       "--separator=,",
 			       "--options=systemid,vg_autoactivation,pv_name,vg_uuid",
 			       selection,
-			       scope_option(&facts->scope),
+			       facts->ignores_devices_file ? "--devicesfile="
+							   : scope_option(&facts->scope),
 			       NULL };
 	char report[REPORT_BYTES] = "", *rest = report;
 	struct err refusal = { 0 };
@@ -303,6 +306,8 @@ static int group_ask(const struct keeper *keeper, const struct resource *resourc
 		facts->is_guarded &= storage_is_guarded(keeper, disk);
 		facts->lacks_disk |= disk[0] != '/'; /* "[unknown]" */
 		has_guarded |= storage_is_guarded(keeper, disk);
+		if (disk[0] == '/' && !storage_is_guarded(keeper, disk))
+			scope_add(disk, &facts->unguarded);
 		if (!refusal.rc && !storage_owner_check(keeper, disk, &refusal))
 			storage_copy_check(keeper, disk, &refusal);
 	}
@@ -311,9 +316,29 @@ static int group_ask(const struct keeper *keeper, const struct resource *resourc
 	return refusal.rc || has_guarded ? refusal.rc : namesake_check(keeper, resource, err);
 }
 
+/* lvmdevices(8): with a devices file, LVM silently skips each disk that was made a physical volume
+ * on another node. --devices overrides that file, so a group on guarded disks is never hidden. */
+static int devices_file_check(const struct keeper *keeper, const struct resource *resource,
+			      struct err *err)
+{
+	struct group_facts facts = { .ignores_devices_file = true };
+	char next[sizeof err->next];
+	struct err ignored;
+
+	if (group_ask(keeper, resource, &facts, &ignored) || facts.lacks_disk)
+		return 0;
+	snprintf(next, sizeof next, "run vgimportdevices --foreign %.128s on this node",
+		 group_name(resource));
+	return err_set(err, RC_CONFIG, next,
+		       "volume group %s: LVM's devices file on this node hides a disk of it",
+		       resource->name);
+}
+
 static int group_read(const struct keeper *keeper, const struct resource *resource,
 		      struct group_facts *facts, struct err *err)
 {
+	int rc;
+
 	/* That cache lacks what another node has made a physical volume. pvscan would wait for the locks of all groups. */
 	unlink("/run/lvm/hints");
 	*facts = (struct group_facts){ 0 };
@@ -322,7 +347,10 @@ static int group_read(const struct keeper *keeper, const struct resource *resour
 	    !facts->lacks_disk)
 		return 0;
 	*facts = (struct group_facts){ 0 };
-	return group_ask(keeper, resource, facts, err);
+	rc = group_ask(keeper, resource, facts, err);
+	if (!facts->uuid[0] || facts->lacks_disk)
+		return devices_file_check(keeper, resource, err) ?: rc;
+	return rc;
 }
 
 static int own_id_read(const struct resource *resource, char id[ID_BYTES], struct err *err)
@@ -448,6 +476,7 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 	struct choice choice;
 	const int is_marked = choice_read(keeper, resource, &choice);
 	struct group_facts facts;
+	char *disks;
 
 	if (group_read(keeper, resource, &facts, err))
 		return err->rc;
@@ -456,6 +485,11 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 	if (!is_marked && is_active(&choice))
 		return err_set(err, RC_BUSY, "use vgchange -an, and vgchange --setautoactivation n",
 			       "volume group %s: is active outside its package", resource->name);
+	/* The guarded disks were rescanned when the lock was won. */
+	disks = strchr(facts.unguarded.option, '=');
+	for (disks = disks ? disks + 1 : nullptr; disks;)
+		if (storage_rescan(strsep(&disks, ","), err))
+			return err->rc;
 	if (group_own(resource, &facts, err) || storage_mark(keeper, resource, choice.uuid, err))
 		return err->rc;
 	/* LVM 2.03 activates a thin pool whose pvmove was interrupted only at the second call. */

@@ -25,6 +25,7 @@
 
 #include "host/clock.h"
 #include "host/device.h"
+#include "host/device_openers.h"
 #include "host/file.h"
 #include "host/fuse.h"
 #include "host/loop_device.h"
@@ -237,9 +238,10 @@ static void unmounts_wait(void)
 }
 
 /* 0: it is free, and written or dead. */
-static int device_finish(const char *path, const char *number, struct err *err)
+static int device_write_out(const char *path, const char *number, struct err *err)
 {
 	enum device_death death = DEVICE_IN_DOUBT;
+	char names[DEVICE_OPENERS_BYTES];
 
 	if (device_has_no_loop(path, number, err))
 		return err->rc;
@@ -251,11 +253,37 @@ static int device_finish(const char *path, const char *number, struct err *err)
 		death = device_write_off(path);
 	}
 	step_tell(LOCK_DEVICE_SEARCH);
-	if (death == DEVICE_IN_DOUBT || (death == DEVICE_OFFLINE && device_may_be_open(number)))
+	if (death == DEVICE_IN_DOUBT ||
+	    (death == DEVICE_OFFLINE && device_openers_find(number, OPENERS_ALL, names)))
 		return err->rc;
 	daemon_log(DAEMON_WARN, "%s: is dead, and counts as free; its last writes may be lost",
 		   path);
 	return err->rc = 0;
+}
+
+/* Of the last device that was refused for its writers; empty: none was. */
+static char writers[DEVICE_OPENERS_BYTES];
+
+/* S5: what a process writes after the flush would reach the disk under the next holder. So the
+ * flush counts only if there was no writer before it. RC_STATE: there was one. */
+static int device_finish(const char *path, const char *number, struct err *err)
+{
+	char names[DEVICE_OPENERS_BYTES];
+	bool has_writers;
+
+	/* The search is not repeated at each try to unmount. */
+	step_tell(LOCK_DEVICE_DISK);
+	if (device_is_free(path, err) == RC_BUSY) {
+		step_tell(LOCK_DEVICE_SEARCH);
+		return RC_BUSY;
+	}
+	step_tell(LOCK_DEVICE_SEARCH);
+	has_writers = device_openers_find(number, OPENERS_WRITING, names);
+	if (device_write_out(path, number, err) || !has_writers)
+		return err->rc;
+	memcpy(writers, names, sizeof writers);
+	return err_set(err, RC_STATE, "end that process", "%s: is open for writing in %s", path,
+		       names);
 }
 
 /* Like device_finish(), also when the path is gone. RC_BUSY only for a device that is known to be the lock's. */
@@ -436,6 +464,10 @@ int lock_devices_free(char *const *devices, uint32_t lease_ms)
 			continue;
 		daemon_log(DAEMON_FAULT, "%s%s%s", err->text, err->next[0] ? "; " : "", err->next);
 		status = 1;
+	}
+	if (writers[0]) {
+		step_tell(LOCK_DEVICE_WRITERS);
+		send(LOCK_DEVICE_STEPS_FD, writers, strlen(writers), MSG_NOSIGNAL);
 	}
 	free(all);
 	return status;

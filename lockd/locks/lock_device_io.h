@@ -7,6 +7,7 @@
  *
  * A device is free when it can be opened with O_EXCL. Then no file system on it is mounted in any mount
  * namespace, and neither device mapper, md nor swap uses it. No loop device may be on it either.
+ * Nor may a process have it open for writing. Such a process is named, and not ended.
  * The mildest step comes first:
  *
  *	at once		unmount, stop volumes and arrays, detach loop devices
@@ -33,6 +34,8 @@ enum {
 	LOCK_DEVICE_SEARCH = 's',
 	LOCK_DEVICE_DISK = 'd',
 	LOCK_DEVICE_UNWRITTEN = 'u', /* a step on the disk, after a flush has failed */
+	/* No step. The rest of the stream names the processes that keep a device open for writing. */
+	LOCK_DEVICE_WRITERS = 'w',
 };
 
 /* `lockd --free DEVICE...`, each as PATH or NUMBER[@SEQUENCE]:PATH, "8:16@7:/dev/sdb" (host/device.h). With the

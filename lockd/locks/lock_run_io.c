@@ -14,6 +14,7 @@
 #include "base/watch.h"
 #include "host/clock.h"
 #include "host/device.h"
+#include "host/device_openers.h"
 #include "host/fuse.h"
 #include "host/group.h"
 #include "host/json.h"
@@ -47,6 +48,8 @@ struct freeing {
 	int is_on_disk;	      /* its latest step */
 	uint64_t writes;      /* that the devices had completed at the last look */
 	mono_t give_up_at;
+	bool names_writers; /* LOCK_DEVICE_WRITERS has come */
+	char writers[DEVICE_OPENERS_BYTES];
 };
 
 struct lock_run {
@@ -71,6 +74,7 @@ struct lock_run {
 	int is_stale;	  /* another node may have written to its devices */
 	int is_in_doubt;  /* whether it is stale; its devices wait */
 	int is_unwritten; /* a flush of a device has failed */
+	char writers[DEVICE_OPENERS_BYTES]; /* that the last `lockd --free` has named */
 	mono_t tell_at, give_up_at;
 	mono_t free_at;	  /* the next `lockd --free` begins no earlier */
 	int64_t pause_ms; /* between the last two */
@@ -276,14 +280,18 @@ static void left_tell(struct lock_run *run, mono_t now)
 			 run->group[0] ? "control group " : "it has no control group", run->group);
 	else if (run->is_in_doubt)
 		snprintf(text, sizeof text, "its devices wait until the lock has been read");
+	else if (run->writers[0])
+		snprintf(text, sizeof text, "a device is open for writing in %s", run->writers);
 	else if (run->is_unwritten)
 		snprintf(text, sizeof text, "a device has failed, and it or another is not free");
 	else
 		snprintf(text, sizeof text, "its devices are still in use");
 	daemon_log(DAEMON_WARN, "lock %s: not free yet: %s", run->name, text);
 	run->over(run->context, text);
-	/* Devices in use are no reason: any user may be able to do that. */
-	if (run->is_left && mono_reached(now, run->give_up_at))
+	/* Devices in use are no reason: any user may be able to do that. A raw writer is one, for it
+	 * needs a right to the disk. In a package the keeper decides, which can revoke the disks. */
+	if ((run->is_left || (run->writers[0] && !lock_run_package(run))) &&
+	    mono_reached(now, run->give_up_at))
 		lockd_give_up(run->lockd, text);
 	else if (run->freeing && mono_reached(now, run->freeing->give_up_at))
 		lockd_give_up(run->lockd, "an unmount or a flush of a lock's device hangs");
@@ -305,11 +313,18 @@ static int steps_read(struct freeing *freeing)
 	char steps[1024];
 	const ssize_t got = recv(freeing->steps, steps, sizeof steps, MSG_DONTWAIT);
 
-	if (got <= 0)
-		return 0;
-	freeing->is_on_disk = steps[got - 1] != LOCK_DEVICE_SEARCH;
-	freeing->run->is_unwritten |= memchr(steps, LOCK_DEVICE_UNWRITTEN, (size_t)got) != NULL;
-	return 1;
+	for (ssize_t i = 0; i < got; i++) {
+		const size_t used = strlen(freeing->writers);
+
+		if (!freeing->names_writers) {
+			freeing->is_on_disk = steps[i] != LOCK_DEVICE_SEARCH;
+			freeing->run->is_unwritten |= steps[i] == LOCK_DEVICE_UNWRITTEN;
+			freeing->names_writers = steps[i] == LOCK_DEVICE_WRITERS;
+		} else if (used < sizeof freeing->writers - 1) {
+			freeing->writers[used] = steps[i];
+		}
+	}
+	return got > 0;
 }
 
 /* Its time runs only while it stays in one step on the disk, and no write completes. */
@@ -341,6 +356,10 @@ static void freeing_exited(uv_process_t *process, int64_t status, int signal)
 		return;
 	while (steps_read(freeing))
 		;
+	/* The time for writers begins when they are first seen, for an unmount may have been long. */
+	if (freeing->writers[0] && !run->writers[0])
+		run->give_up_at = give_up_time(run, clock_now());
+	memcpy(run->writers, freeing->writers, sizeof run->writers);
 	run->freeing = NULL;
 	if (status == 0 && signal == 0) {
 		json_decref(run->devices);

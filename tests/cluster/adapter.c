@@ -202,7 +202,8 @@ static int node_open(const char *path, mode_t type, dev_t number)
 	return mknod(path, type | 0600, number) ? -1 : open(path, O_RDWR | O_CLOEXEC);
 }
 
-/* Others may take a free loop device first. The descriptor stays open, and keeps it. */
+/* Others may take a free loop device first. A descriptor stays open, and keeps the device.
+ * It only reads, for a release would wait for a writer. */
 static void loop_attach(const char *file, const char *node)
 {
 	const int control = node_open(node, S_IFCHR, makedev(MISC_MAJOR, LOOP_CONTROL_MINOR));
@@ -211,6 +212,7 @@ static void loop_attach(const char *file, const char *node)
 
 	for (int tries = 0; tries < 1000; tries++) {
 		char path[64], number[32] = "7:";
+		bool is_attached;
 		int fd;
 
 		snprintf(path, sizeof path, "/sys/block/loop%d/dev",
@@ -220,10 +222,12 @@ static void loop_attach(const char *file, const char *node)
 			break;
 		close(fd);
 		fd = node_open(node, S_IFBLK, makedev(LOOP_MAJOR, strtoul(number + 2, NULL, 10)));
-		if (fd >= 0 && ioctl(fd, LOOP_CONFIGURE, &config) == 0)
-			return;
+		is_attached = fd >= 0 && ioctl(fd, LOOP_CONFIGURE, &config) == 0 &&
+			      open(node, O_RDONLY | O_CLOEXEC) >= 0;
 		if (fd >= 0)
 			close(fd);
+		if (is_attached)
+			return;
 		usleep(10000);
 	}
 	err(1, "no loop device");

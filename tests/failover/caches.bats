@@ -110,6 +110,19 @@ kept = mmap.mmap(os.open("/dev/shared/db", 0), 4096, prot=mmap.PROT_READ); print
 	story_is 'a finds nothing,b finds a'
 }
 
+@test "S5: a move waits for a process that has the guarded disk open for writing, and names it" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	db_add
+	runs_on a
+	on a sh -c 'exec 5<>/dev/shared/db; setsid -f sleep 901' &>/dev/null 3>&-
+	must a package-move '"name":"db"'
+	noted 'open for writing in process [0-9]+ \(sleep\)'
+	story_is 'a starts'
+	on a kill "$(on a pgrep -xf 'sleep 901')"
+	runs_on b
+	run ! grep 'did not stop in order' "$NODES/log"
+}
+
 @test "a journal on the guarded disk of another package is refused" {
 	cluster 2 --packages --shared db --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	is_refused() {

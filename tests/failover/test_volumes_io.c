@@ -29,6 +29,9 @@ static const struct package package = {
 };
 static const struct keeper nobody = { .package = &package, .order.stop_by.ns = INT64_MAX };
 static const char *report;
+/* As with LVM 2.03.16: what the devices file lacks is left out in silence, with exit status 0. */
+static const char *report_without_devices_file;
+static char rescanned[64];
 static unsigned lvm_seconds;
 static int changes;
 static int is_marked;
@@ -134,6 +137,8 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 	sleep(lvm_seconds);
 	if (out)
 		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
+	if (report_without_devices_file && strcmp(argv[last], "--devicesfile=") == 0)
+		snprintf(out, size, "%s", report_without_devices_file);
 	if (last > 2 && strcmp(argv[2], "--setautoactivation") == 0)
 		is_left_to_the_package = strcmp(argv[3], "n") == 0;
 	changes += strcmp(argv[1], "vgchange") == 0;
@@ -145,6 +150,13 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 
 void keeper_say(const char *, ...)
 {
+}
+
+int storage_rescan(const char *path, struct err *)
+{
+	assert_null(mapped_uuid);
+	strcat(rescanned, path);
+	return 0;
 }
 
 unsigned storage_guards(const struct keeper *)
@@ -278,7 +290,7 @@ static void lvm_reads_no_other_disk_unless_the_group_lacks_one(void **)
 	assert_int_equal(scans + removals, 0);
 	report = "  a,0,[unknown],u1\n  a,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.validate(&nobody, &group, &err), RC_CONFIG);
-	assert_int_equal(scans, 1);
+	assert_int_equal(scans, 2); /* with the devices file, and without */
 }
 
 static void only_an_idle_group_stops_without_lvm(void **)
@@ -326,6 +338,32 @@ static void a_group_that_lacks_a_disk_starts_nowhere(void **)
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
 }
 
+static void a_devices_file_that_hides_a_group_or_a_disk_is_named(void **)
+{
+	static const char *const reports[] = { "", "  b,0,[unknown],u1\n  b,0,/guarded,u1\n" };
+	struct err err;
+
+	for (size_t i = 0; i < 2; i++) {
+		report = reports[i];
+		report_without_devices_file = "  b,0,/other,u1\n  b,0,/guarded,u1\n";
+		assert_int_equal(volumes_driver.validate(&nobody, &group, &err), RC_CONFIG);
+		assert_non_null(strstr(err.next, "vgimportdevices --foreign holdfast-none"));
+		report_without_devices_file = nullptr;
+		assert_int_equal(volumes_driver.validate(&nobody, &group, &err), RC_CONFIG);
+		assert_null(strstr(err.next, "vgimportdevices"));
+	}
+}
+
+static void unguarded_physical_volumes_are_rescanned_before_the_activation(void **)
+{
+	struct err err;
+
+	report = "  a,0,/one,u1\n  a,0,/guarded,u1\n  a,0,/two,u1\n";
+	mapped_uuid = nullptr;
+	assert_int_equal(volumes_driver.start(&nobody, &group, &err), 0);
+	assert_string_equal(rescanned, "/one/two");
+}
+
 static void a_mapping_that_cannot_be_read_proves_neither_start_nor_stop(void **)
 {
 	struct err err;
@@ -362,6 +400,8 @@ int main(void)
 		cmocka_unit_test(
 			a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection),
 		cmocka_unit_test(a_group_that_lacks_a_disk_starts_nowhere),
+		cmocka_unit_test(a_devices_file_that_hides_a_group_or_a_disk_is_named),
+		cmocka_unit_test(unguarded_physical_volumes_are_rescanned_before_the_activation),
 		cmocka_unit_test(a_mapping_that_cannot_be_read_proves_neither_start_nor_stop),
 		cmocka_unit_test(lvm_that_hangs_is_given_up),
 	};

@@ -265,11 +265,120 @@ kept = mmap.mmap(0, 4096, prot=mmap.PROT_READ); print(kept[0], flush=True); time
 	run_on a --device "$device" x -- cmp -n 4096 first "${device}p1"
 }
 
-@test "with the largest sectors such pages would stay, and a warning says so" {
-	losetup --sector-size 65536 "$device" || losetup --sector-size 4096 "$device"
-	run -0 run_on a --device "$device" x -- true
-	losetup --sector-size 512 "$device"
-	[[ $output == *"keeps old pages"* ]]
+# With the largest sectors the kernel cannot take pages from their readers.
+largest_sectors() {
+	losetup --detach "$device"
+	truncate -s 3G data
+	device=$(losetup --find --show --sector-size 65536 data || losetup --find --show --sector-size 4096 data)
+}
+
+# background SCRIPT: Python with the device on its standard input. It closes that, and stays.
+background() {
+	python3 -Sc "import ctypes, os, time
+libc = ctypes.CDLL(None)
+libc.mmap.restype = ctypes.c_void_p
+def mapped(protection, offset): return libc.mmap(None, 65536, protection, 1, 0, ctypes.c_long(offset))
+$1
+os.close(0); os.mkdir('ready'); time.sleep(600)" <&0 3>&- &
+	others+=("$!")
+	eventually test -e ready
+}
+
+@test "S5: a mapped page that the kernel cannot drop bars the command, and its reader is named" {
+	largest_sectors
+	background 'ctypes.string_at(mapped(1, 3 << 29), 1)' <"$device"
+	run -125 run_on a --device "$device" x -- touch ran
+	[[ $output == *"process ${others[-1]} (python3)"* && ! -e ran ]]
+	kill "${others[-1]}"
+	eventually run_on a --device "$device" x -- true
+}
+
+@test "S5: a page in a pipe bars the command, though its reader has closed the device" {
+	largest_sectors
+	# It keeps the cache alive, as the real lockd does with a guarded disk.
+	cp /bin/sleep lockd
+	./lockd 1000 5<"$device" 3>&- &
+	others+=("$!")
+	background 'os.splice(0, os.pipe()[1], 4096)' <"$device"
+	run -125 run_on a --device "$device" x -- true
+	[[ $output == *"held by a pipe"* ]]
+}
+
+@test "with the largest sectors a reader that holds no page bars nothing" {
+	largest_sectors
+	background 'kept = os.dup(0); os.read(kept, 4096)' <"$device"
+	block 1 >first
+	dd if=first of=data conv=notrunc status=none
+	run_on a --device "$device" x -- cmp -n 4096 first "$device"
+}
+
+@test "S5: the release waits for a process that has the device open for writing, and names it" {
+	run_on a --device "$device" x -- sh -c 'touch held; until [ -e go ]; do sleep 0.05; done' 2>run.err 3>&- &
+	runner=$!
+	eventually test -e held
+	background 'kept = os.dup(0)' <>"$device"
+	touch go
+	eventually grep "open for writing in process ${others[-1]} (python3)" run.err
+	run ! run_on b --wait 0 x -- true
+	kill "${others[-1]}"
+	wait "$runner"
+	run_on b x -- true
+}
+
+@test "S5: a device is not free while a process has mapped it for writing" {
+	background 'mapped(3, 0)' <>"$device"
+	run -1 lockd --free "$device"
+	[[ $output == *"process ${others[-1]} (python3)"* ]]
+}
+
+@test "a lockd that has the device open for writing holds up no release" {
+	cp /bin/sleep lockd
+	./lockd 1000 5<>"$device" 3>&- &
+	others+=("$!")
+	eventually grep -x lockd "/proc/$!/comm"
+	"$HOLDFAST_BIN/lockd" --free "$device"
+}
+
+@test "a redirection to the device is refused, for the release would wait for lock run itself" {
+	# shellcheck disable=SC2094
+	run -125 run_on a --device "$device" x -- touch ran 5>"$device"
+	[[ $output == *"outside the lock"* && ! -e ran ]]
+}
+
+# partitions LINE...: another node writes this table
+partitions() { printf '%s\n' "$@" | sfdisk -q --no-reread --no-tell-kernel --wipe always data; }
+known_partitions() { (cd "/sys/block/${device#/dev/}" && cat loop*/{start,size} | paste -sd ' '); }
+
+partitioned() {
+	losetup --detach "$device"
+	partitions "label: $1" 2048,2048 4096,2048 8192,2048
+	device=$(losetup --find --show --partscan data)
+	partx --update "$device"
+	[ -b "${device}p1" ] || skip "partitions get no nodes here"
+}
+
+@test "a take learns of partitions that another node has grown, moved, removed and added" {
+	partitioned gpt
+	partitions 'label: gpt' 2048,4096 6144,2048 'data4: start=8192, size=8192'
+	run_on a --device "$device" x -- true
+	[ "$(known_partitions)" = '2048 6144 8192 4096 2048 8192' ]
+	[[ -b ${device}p4 && ! -b ${device}p3 ]]
+}
+
+@test "the take of a partition resizes that one, though it is open, and no other" {
+	partitioned dos
+	background 'kept = os.dup(0); os.read(os.open("'"$device"'", 0), 4096)' <"${device}p2"
+	partitions 'label: dos' 2048,1024 4096,4096 8192,2048
+	run_on a --device "${device}p2" x -- true
+	[ "$(known_partitions)" = '2048 4096 8192 2048 4096 2048' ]
+}
+
+@test "a partition that has moved, and that a reader keeps at its old place, bars the command" {
+	partitioned gpt
+	background 'kept = os.dup(0)' <"${device}p2"
+	partitions 'label: gpt' 2048,2048 6144,2048 8192,2048
+	run -125 run_on a --device "$device" x -- touch ran
+	[[ $output == *"partition 2 has moved"* && ! -e ran ]]
 }
 
 @test "a loop device on the whole disk counts for the partition in which it begins" {

@@ -307,6 +307,15 @@ data_disk() {
 	grep -q 'given up: an unmount or a flush' "$dir/a.log"
 }
 
+@test "a process keeps a device open for writing: the node is given up, and the process named" {
+	data_disk
+	in_jail sleep 1000 5<>"$loop" &
+	others+=("$!")
+	lock_start a run --device "$dir/nodes/loop" x -- true
+	eventually traced '^sysrq b$'
+	grep -q 'given up: a device is open for writing in .*process [0-9]* (sleep)' "$dir/a.log"
+}
+
 @test "no lock is taken while watchdogd takes no renewal" {
 	signal_daemon KILL
 	is_refused() { "$HOLDFAST_BUILD/tests/daemon_ask" "$dir/a.sock" '{"op":"status"}' | jq -e '.watchdog.state == "refused"'; }
