@@ -35,6 +35,7 @@ struct attempt {
 	int fd;
 	enum step step;
 	char key[KEY_BYTES];
+	bool may_change; /* else it only finds out whether multipathd answers */
 	struct message answer;
 	size_t received_bytes;
 };
@@ -45,6 +46,7 @@ struct guard_multipathd {
 	char name[MULTIPATH_NAME_BYTES];
 	uint32_t interval_ms;
 	char key[KEY_BYTES]; /* the wanted one, as getprkey prints it */
+	bool has_wanted_key;
 	struct attempt *attempt;
 	struct err problem;
 };
@@ -112,17 +114,21 @@ static void command_send(struct guard_multipathd *map, enum step step)
 		attempt_fail(map, "closed the connection", NEXT_STATUS);
 }
 
-static void answer_take(struct guard_multipathd *map, const char *answer)
+/* `answer` is the first line. From 0.9.8 on, a failure has "fail" there and its reason in the
+ * second line; before, the reason stood alone. */
+static void answer_take(struct guard_multipathd *map, const char *answer, const char *rest)
 {
 	const enum step step = map->attempt->step;
+	const char *reason = strcmp(answer, "fail") == 0 ? rest : answer;
 
-	if (strcmp(answer, "timeout") == 0) {
+	if (strstr(reason, "timeout")) {
 		attempt_fail(map, "is busy", NEXT_STATUS);
-	} else if (strstr(answer, "permission")) {
+	} else if (strstr(reason, "permission")) {
 		attempt_fail(map, "obeys root alone", "run lockd as root");
 	} else if (step == STEP_SET_KEY) {
 		command_send(map, STEP_CHECK_KEY);
-	} else if (step == STEP_SET_STATUS && strcmp(answer, "ok") == 0) {
+	} else if ((step == STEP_SET_STATUS && strcmp(answer, "ok") == 0) ||
+		   (!map->attempt->may_change && strcmp(answer, "fail") != 0)) {
 		map->problem = (struct err){ 0 };
 		attempt_end(map);
 	} else if (step == STEP_SET_STATUS || strcmp(answer, "fail") == 0) {
@@ -159,9 +165,11 @@ static void socket_readable(uv_poll_t *poll, int status, int)
 		attempt_fail(map, "gave an answer that lockd does not understand",
 			     "see that `multipathd help` lists setprkey");
 	} else if (attempt->received_bytes >= sizeof answer->bytes + answer->bytes) {
+		char *rest = answer->text;
+
 		answer->text[answer->bytes - 1] = '\0';
-		answer->text[strcspn(answer->text, "\n")] = '\0';
-		answer_take(map, answer->text);
+		strsep(&rest, "\n");
+		answer_take(map, answer->text, rest ? rest : "");
 	}
 }
 
@@ -201,6 +209,7 @@ static void attempt_begin(struct guard_multipathd *map)
 	attempt->fd = fd;
 	attempt->poll.data = map;
 	memcpy(attempt->key, map->key, sizeof attempt->key);
+	attempt->may_change = map->has_wanted_key;
 	map->attempt = attempt;
 	uv_poll_start(&attempt->poll, UV_READABLE, socket_readable);
 	uv_timer_start(&map->timer, timer_fired, map->interval_ms, 0);
@@ -239,6 +248,7 @@ void guard_multipathd_want(struct guard_multipathd *map, const char *name, uint6
 	snprintf(map->name, sizeof map->name, "%s", name);
 	if (key)
 		snprintf(text, sizeof text, "0x%" PRIx64 "%s", key, is_persistent ? ":aptpl" : "");
+	map->has_wanted_key |= key != 0;
 	if (strcmp(text, map->key) == 0)
 		return;
 	memcpy(map->key, text, sizeof map->key);

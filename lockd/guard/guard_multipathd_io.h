@@ -11,6 +11,10 @@
  * repeats this every interval while there is a key or a problem, so multipathd may start, stop or hang at any time.
  * No call waits.
  *
+ * A key is taken back only after this process has wanted one. Until then lockd has not read the disk, and the key that
+ * multipathd has may still hold the reservation. From 0.13 on, multipathd unregisters each path that returns after a
+ * key was taken back, and the reservation could end with that path.
+ *
  * Protocol (mpath_cmd.h of multipath-tools): a stream socket with an abstract name. A message is its length as a
  * size_t, then text with a closing zero. The commands are those of multipathd(8).
  *

@@ -147,11 +147,51 @@ static void each_problem_is_told_and_passes(void **)
 	connection_take();
 }
 
+/* default_reply() in multipathd/uxlsnr.c, before 0.9.8 and since. */
+static void the_reason_of_a_failure_is_read(void **)
+{
+	static const char *const answers[][2] = {
+		{ "timeout\n", "is busy" },
+		{ "fail\npermission deny: need to be root\n", "root alone" },
+		{ "fail\ntimeout\n", "is busy" },
+		{ "fail\ndevice not found\n", "does not manage the map" },
+		{ "permission deny: need to be root", "root alone" },
+	};
+
+	begin(SOON_MS);
+	guard_multipathd_want(map, "data", 0xab, 0);
+	for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
+		connection_take();
+		talk("getprkey map \"data\"", answers[i][0]);
+		problem_wait(answers[i][1]);
+	}
+}
+
+/* Once its key is unset, multipathd 0.13 unregisters each path that returns (mpath_pr_event_handle()). */
+static void the_key_of_a_former_lockd_is_not_taken_back_unread(void **)
+{
+	char byte;
+
+	begin(NEVER_MS);
+	guard_multipathd_want(map, "data", 0, 1);
+	connection_take();
+	talk("getprkey map \"data\"", "0xab:aptpl\n");
+	readable_wait(peer);
+	assert_int_equal(read(peer, &byte, 1), 0);
+	assert_null(guard_multipathd_problem(map));
+	guard_multipathd_want(map, "data", 0xac, 1);
+	connection_take();
+	talk("getprkey map \"data\"", "0xab:aptpl\n");
+	talk("setprkey map \"data\" key 0xac:aptpl", "ok\n");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_teardown(key_is_taken_back_while_it_is_told, end),
 		cmocka_unit_test_teardown(each_problem_is_told_and_passes, end),
+		cmocka_unit_test_teardown(the_reason_of_a_failure_is_read, end),
+		cmocka_unit_test_teardown(the_key_of_a_former_lockd_is_not_taken_back_unread, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
