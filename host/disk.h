@@ -60,6 +60,9 @@ struct disk_facts {
 	uint64_t sectors;
 	uint32_t physical_bytes; /* what the device writes as one piece; at least sector_bytes */
 	int is_thin;		 /* it takes UNMAP: LBPME of READ CAPACITY (16) */
+	/* Only with options.commands_only: the target port is in ALUA standby and did not tell the
+	 * size. Then `sectors` is 0, and the sector size is a guess. */
+	bool is_standby;
 	int is_read_only;
 	int is_direct;		/* no page cache in between; 0: a file system without O_DIRECT */
 	int has_scsi;		/* requests DISK_SCSI work */

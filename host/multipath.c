@@ -34,11 +34,16 @@ int multipath_read(const char *device, struct multipath *map)
 	folder = opendir(path);
 	if (!folder)
 		return 0;
-	map->count = 0;
-	while (map->count < MULTIPATH_PATHS_MAX && (entry = readdir(folder)))
-		if (entry->d_name[0] != '.')
+	map->count = map->unlisted = 0;
+	while ((entry = readdir(folder))) {
+		if (entry->d_name[0] == '.')
+			continue;
+		if (map->count == MULTIPATH_PATHS_MAX)
+			map->unlisted++;
+		else
 			snprintf(map->paths[map->count++], MULTIPATH_PATH_BYTES, "/dev/%.32s",
 				 entry->d_name);
+	}
 	closedir(folder);
 	return 1;
 }

@@ -14,6 +14,7 @@ struct multipath {
 	char name[MULTIPATH_NAME_BYTES];		       /* of the map: "mpatha" */
 	char paths[MULTIPATH_PATHS_MAX][MULTIPATH_PATH_BYTES]; /* "/dev/sdb", failed ones too */
 	unsigned count;
+	unsigned unlisted; /* further paths, for which `paths` has no room */
 };
 
 /* 1: `device` is a multipath map, and *map is filled. 0: it is anything else, or not there. */

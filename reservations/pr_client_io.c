@@ -45,6 +45,23 @@ static void answered(struct disk *, const struct disk_answer *done, void *contex
 		memcpy(answer->data, done->data, answer->bytes);
 }
 
+/* SPC-4 has a standby port take reservation commands. One that does not is of no use to us. */
+static int standby_check(struct pr_client *client, struct err *err)
+{
+	struct pr_client_answer answer;
+	unsigned attentions = 0;
+
+	do
+		pr_client_in(client, PR_READ_KEYS, &answer);
+	while (answer.reply.meaning == PR_MEANS_ATTENTION &&
+	       attentions++ < PR_CLIENT_ATTENTIONS_MAX);
+	if (answer.reply.meaning != PR_MEANS_NOT_READY)
+		return 0;
+	return err_set(err, RC_BUSY, "use a path to an active port; see multipath -ll",
+		       "%s: its target port is in standby, and takes no reservation commands",
+		       disk_name(client->disk));
+}
+
 static int path_open(const char *url, const struct pr_client_options *options,
 		     struct pr_client **client, struct err *err)
 {
@@ -66,6 +83,8 @@ static int path_open(const char *url, const struct pr_client_options *options,
 		rc = err_set(err, RC_UNSUPPORTED, "use another target, such as LIO or tgt",
 			     "%s is served by istgt, whose reservations keep no ejected node out",
 			     disk_name(c->disk));
+	} else if (rc == 0 && disk_facts(c->disk)->is_standby) {
+		rc = standby_check(c, err);
 	}
 	if (rc) {
 		pr_client_close(c);

@@ -40,6 +40,8 @@ struct pr_client_answer {
 	size_t attentions_count;
 	/* PR_MEANS_NOT_SENT, PR_MEANS_NO_ANSWER: why. */
 	struct err err;
+	/* pr_client_change(): the command failed, and is GOOD because it was read back. */
+	bool was_read_back;
 };
 
 /* Open the path. RC_UNSUPPORTED when it takes no SCSI commands. */
@@ -66,6 +68,10 @@ void pr_client_in(struct pr_client *client, enum pr_command command,
  * sent. */
 int pr_client_out(struct pr_client *client, const struct pr_out *out,
 		  struct pr_client_answer *answer, struct err *err);
+
+/* The same, but a REGISTER that fails is read back (reservations/pr_core_readback.h). */
+int pr_client_change(struct pr_client *client, const struct pr_out *out,
+		     struct pr_client_answer *answer, struct err *err);
 
 /* Log in anew with the same initiator port; waits for it. RC_UNSUPPORTED where there is no session. */
 int pr_client_login(struct pr_client *client, struct err *err);

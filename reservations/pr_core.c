@@ -73,6 +73,7 @@ void pr_core_send(struct pr_core *core, unsigned path, enum pr_purpose purpose,
 	core->command.send = *what;
 	core->command.send.kind = PR_ACTION_SEND;
 	core->command.send.path = path;
+	core->command.readback = (struct pr_readback){};
 	core->command.repeats = 0;
 	core->command.wait_ms = WAIT_MIN_MS;
 	command_out(core, now, actions);
@@ -200,12 +201,16 @@ static void command_end(struct pr_core *core)
 
 static void keys_note(struct pr_core *core, const struct pr_event *event)
 {
+	const size_t ours_before = pr_core_count(core, core->key);
+
 	core->keys_count = event->keys_count < PR_CORE_KEYS_MAX ? event->keys_count
 								: PR_CORE_KEYS_MAX;
 	if (core->keys_count > 0)
 		memcpy(core->keys, event->keys, core->keys_count * sizeof core->keys[0]);
 	core->keys_cut = event->keys_cut || event->keys_count > PR_CORE_KEYS_MAX;
 	core->keys_fresh = 1;
+	if (pr_core_count(core, core->key) < ours_before)
+		core->recounted = 0;
 	/* Something happened between two looks: the other one is old. */
 	if (event->generation != core->generation)
 		core->held_fresh = 0;
@@ -235,6 +240,7 @@ static void path_out(struct pr_core *core, unsigned path, struct pr_actions *act
 	if (core->paths[path].registration != PR_PATH_OUT && core->is_joined)
 		pr_core_note(PR_NOTE_PATH_OUTSIDE, path, PR_ATTENTION_NONE, actions);
 	core->paths[path].registration = PR_PATH_OUT;
+	core->recounted = 0;
 }
 
 static void good(struct pr_core *core, const struct pr_event *event, struct pr_actions *actions)
@@ -287,7 +293,9 @@ static void conflict(struct pr_core *core, struct pr_actions *actions)
 		path_out(core, path, actions);
 		break;
 	case PR_FOR_ENTERING:
+		/* The key in the way may be ours, if it shares the registration of another path. */
 		core->paths[path].registration = PR_PATH_BLOCKED;
+		core->paths[path].is_asked = 0;
 		break;
 	case PR_FOR_SUCCEEDING:
 		break; /* the next key, if there is one */
@@ -329,12 +337,11 @@ static void path_recover(struct pr_core *core, unsigned path, struct pr_actions 
 }
 
 /* R3: the command at hand may have acted. */
-static void doubtful(struct pr_core *core)
+static void effect_doubt(struct pr_core *core)
 {
 	struct pr_path *path = &core->paths[core->command.path];
 
 	core->keys_fresh = core->held_fresh = 0;
-	core->job.retries++;
 	if (core->command.purpose == PR_FOR_THE_JOB)
 		core->job.in_doubt = 1;
 	if (pr_command_is_out(core->command.send.command) && path->registration != PR_PATH_OUT)
@@ -344,6 +351,36 @@ static void doubtful(struct pr_core *core)
 		path->registration = PR_PATH_UNSURE;
 	}
 	path->is_asked = 0;
+}
+
+/* The same, and the attempt counts as failed. */
+static void doubtful(struct pr_core *core)
+{
+	effect_doubt(core);
+	core->job.retries++;
+}
+
+/* R3: read a failed REGISTER back. Returns true if a probe was sent in its place; else *meaning is
+ * the answer to act on. */
+static bool readback_step(struct pr_core *core, enum pr_meaning *meaning, mono_t now,
+			  struct pr_actions *actions)
+{
+	struct pr_readback *readback = &core->command.readback;
+	struct pr_action *send = &core->command.send;
+	const bool was_probe = readback->step != PR_READBACK_IDLE;
+
+	/* The probe was not executed. It is repeated, or its path is down. */
+	if (*meaning == PR_MEANS_ATTENTION || *meaning == PR_MEANS_BUSY ||
+	    *meaning == PR_MEANS_NOT_READY || *meaning == PR_MEANS_NOT_SENT)
+		return false;
+	if (!pr_readback_next(readback, send->command, send->key, send->service_key, meaning)) {
+		core->has_read_back |= was_probe && *meaning == PR_MEANS_GOOD;
+		return false;
+	}
+	effect_doubt(core);
+	send->key = send->service_key = readback->probe;
+	command_out(core, now, actions);
+	return true;
 }
 
 static void attention(struct pr_core *core, const struct pr_event *event,
@@ -402,6 +439,8 @@ static void answer(struct pr_core *core, const struct pr_event *event, struct pr
 	if (late_answer(core, event, actions))
 		return;
 	if (event->token != core->command.token || !mono_is_never(core->command.again_at))
+		return;
+	if (readback_step(core, &meaning, event->now, actions))
 		return;
 	core->job.meaning = meaning;
 	switch (meaning) {

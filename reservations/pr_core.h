@@ -4,8 +4,9 @@
  *
  * Callers: pr_io.c for lockd's guard, one core for each disk; fence_lun. A step function: events in, actions out.
  * The caller sends the commands (reservations/pr_cdb_wire), reads the answers (reservations/pr_sense_wire) and keeps
- * the time. A disk is reached by several paths. A path is one I_T nexus, and each has a registration of
- * its own.
+ * the time. A disk is reached by several paths. A path is one I_T nexus. By the standard each has a
+ * registration of its own, but some arrays (3PAR, VNX) keep one for all paths of a host port. So
+ * what a path answers counts, and the number of keys is only a reason to ask it again.
  *
  * The caller asks for jobs: join, reserve, preempt ... A job ends in one of six outcomes, each with its
  * cause. PR_DONE means seen: by the status of the command, and by reading keys and reservation back.
@@ -22,6 +23,7 @@
  *       new session, which disposes of the old one's commands.
  *     - What the command did is found out by reading, on another path or after the recovery. The
  *       generation tells whether anything changed.
+ *     - A REGISTER that failed is read back on its own path (pr_core_readback.h).
  *  R4 After a reset, and in a new session (29/xx), nothing is known about a path's registration. The
  *     path is asked: REGISTER of our key over our key. This succeeds only where our key is registered,
  *     and never registers anything new.
@@ -55,9 +57,10 @@
 
 #include "base/mono.h"
 #include "reservations/pr_cdb_wire.h"
+#include "reservations/pr_core_readback.h"
 
 enum {
-	PR_PATHS_MAX = 8,
+	PR_PATHS_MAX = 32, /* a set of paths is a uint32_t */
 	PR_CORE_KEYS_MAX = 512,
 	PR_ACTIONS_MAX = 32, /* of one step; more is a fault of this code */
 	PR_REPEATS_MAX = 16, /* of one command after unit attentions */
@@ -108,6 +111,7 @@ enum pr_outcome {
 	X(BUSY, "busy", "another job is under way")                                                \
 	X(NO_ROOM, "no-room", "the unit has no room for another registration")                     \
 	X(NO_PATH, "no-path", "no path was usable; nothing was sent that changes anything")        \
+	X(TOO_MANY_PATHS, "too-many-paths", "the disk has more paths than can be registered")      \
 	X(DEADLINE, "deadline", "the time was up")                                                 \
 	X(UNSTABLE, "unstable", "keys or reservation changed under every attempt")                 \
 	X(LEFT_BEHIND, "left-behind", "our key is still registered by a session that is gone")     \
@@ -289,6 +293,11 @@ struct pr_core {
 	int has_abort;		 /* -1: not known yet */
 	int wants_verify;
 	int aptpl; /* of the last job */
+	/* A REGISTER failed and was carried out: the target may not keep it through a restart. */
+	bool has_read_back;
+	/* Paths that were asked again since the number of our keys last fell. If they outnumber the
+	 * keys, they share registrations. */
+	uint32_t recounted;
 	struct pr_job job;
 	/* The command under way; one at a time. */
 	struct {
@@ -296,6 +305,7 @@ struct pr_core {
 		unsigned path;
 		enum pr_purpose purpose;
 		struct pr_action send; /* to send it again */
+		struct pr_readback readback;
 		unsigned repeats;
 		mono_t again_at; /* MONO_NEVER: it is out */
 		int64_t wait_ms;

@@ -48,6 +48,15 @@ static int path_may_come(const struct pr_core *core)
 	return 0;
 }
 
+/* Is a path down that may carry our key? */
+static bool path_is_down(const struct pr_core *core)
+{
+	for (int i = 0; i < PR_PATHS_MAX; i++)
+		if (!core->paths[i].is_up && core->paths[i].registration != PR_PATH_OUT)
+			return true;
+	return false;
+}
+
 static int path_in_doubt(const struct pr_core *core)
 {
 	for (int i = 0; i < PR_PATHS_MAX; i++)
@@ -102,14 +111,18 @@ static void ejected(struct pr_core *core, enum pr_cause cause, struct pr_actions
 	pr_core_finish(core, PR_EJECTED, cause, actions);
 }
 
-/* Do more paths believe to carry our key than it is there? Then one of them has not been told yet. */
-static int paths_overcount(const struct pr_core *core)
+/* If more paths are believed to carry our key than the disk lists it: those paths; else 0. Either
+ * one of them has lost its registration unnoticed, or the array lets several paths share one. */
+static uint32_t paths_overcount(const struct pr_core *core)
 {
-	size_t count = 0;
+	uint32_t paths = 0;
 
 	for (int i = 0; i < PR_PATHS_MAX; i++)
-		count += core->paths[i].is_up && core->paths[i].registration == PR_PATH_IN;
-	return count > pr_core_count(core, core->key) && !core->keys_cut;
+		if (core->paths[i].is_up && core->paths[i].registration == PR_PATH_IN)
+			paths |= UINT32_C(1) << i;
+	if (core->keys_cut || (size_t)__builtin_popcount(paths) <= pr_core_count(core, core->key))
+		return 0;
+	return paths;
 }
 
 /* Look, and end the job if our key is not there. 1: nothing more to do now. */
@@ -118,9 +131,10 @@ static int look_for_us(struct pr_core *core, mono_t now, struct pr_actions *acti
 	if (look(core, now, actions))
 		return 1;
 	if (pr_core_count(core, core->key) > 0) {
-		if (!paths_overcount(core))
+		/* Each is asked once more, and then its answer is believed. */
+		if (!(paths_overcount(core) & ~core->recounted))
 			return 0;
-		core->job.retries++;
+		core->recounted |= paths_overcount(core);
 		pr_core_doubt_paths(core);
 		if (path_find(core, PR_PATH_UNSURE) == NOWHERE)
 			return 0;
@@ -397,6 +411,12 @@ static void job_leave(struct pr_core *core, mono_t now, struct pr_actions *actio
 			in++;
 			path = i;
 		}
+	/* Paths that share a registration end together, so none could stay to remove the key of a
+	 * path that is down. That comes first then. */
+	if (in > 1 && !core->job.took_back && core->recounted && path_is_down(core)) {
+		take_back(core, path, now, actions);
+		return;
+	}
 	/* The last one stays until nothing of us is left that it would have to take back. */
 	if (in != 1 || core->job.took_back) {
 		if (path != NOWHERE) {

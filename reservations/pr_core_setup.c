@@ -52,6 +52,7 @@ void pr_core_rekey(struct pr_core *core, uint64_t key, int is_registered)
 	core->key = key;
 	core->is_joined = core->was_ever_in = is_registered;
 	core->wants_verify = 0;
+	core->recounted = 0;
 	/* A look of the core's own is given up; its answer is about the old key. */
 	core->job = (struct pr_job){ .kind = PR_JOB_NONE };
 	core->command.token = 0;

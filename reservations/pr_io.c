@@ -93,11 +93,21 @@ static void job_begin(struct pr_io *io)
 	static const struct pr_result unsupported = { .outcome = PR_UNSUPPORTED,
 						      .cause = PR_CAUSE_ANSWER,
 						      .meaning = PR_MEANS_INVALID_COMMAND };
+	static const struct pr_result too_many = { .outcome = PR_REFUSED,
+						   .cause = PR_CAUSE_TOO_MANY_PATHS,
+						   .meaning = PR_MEANS_NOT_SENT };
 	const struct pr_io_job *job = &io->job;
 
 	io->is_job_due = 0;
 	if (cannot_reserve(io)) {
 		io->done(&unsupported, &io->core, io->context);
+		return;
+	}
+	/* dm-multipath fails a write that meets a reservation conflict, and tries no other path.
+	 * A holder whose map has grown keeps what it has. */
+	if (job->kind == PR_JOB_JOIN && !job->is_registered &&
+	    pr_io_facts(io)->paths > PR_PATHS_MAX) {
+		io->done(&too_many, &io->core, io->context);
 		return;
 	}
 	if (job->key != io->core.key)

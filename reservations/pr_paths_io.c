@@ -37,6 +37,8 @@ struct path {
 	unsigned pending; /* requests that have not ended */
 	unsigned attentions;
 	unsigned long errors; /* device_errors() at the last probe */
+	unsigned
+		own_errors; /* our commands since then that were answered with another status than GOOD */
 	int is_up, is_probing;
 	int is_broken; /* a request got no answer from the disk */
 	struct err err;
@@ -170,6 +172,7 @@ static void path_answered(struct disk *disk, const struct disk_answer *answer, v
 	path->pending -= answer->kind == DISK_LATE || !answer->is_outstanding;
 	if (answer->kind == DISK_LATE)
 		return;
+	path->own_errors += answer->rc == 0 && answer->status != PR_STATUS_GOOD;
 	if (answer->token == PROBE_TOKEN)
 		path->is_probing = 0;
 	else
@@ -235,15 +238,18 @@ static void path_open(struct path *path)
 }
 
 /* A path can become another I_T nexus unseen: a hypervisor logs in anew, and the kernel takes the unit attention.
- * READ KEYS then still shows our key, while every write is refused. So any failed command counts as a reset. */
+ * READ KEYS then still shows our key, while every write is refused. So any failed command counts as a reset.
+ * Our own do not: their answers are known, and on a target that fails each REGISTER the asking would never end. */
 static void path_errors_heed(struct path *path)
 {
-	const unsigned long before = path->errors;
+	const unsigned long before = path->errors, own = path->own_errors;
 
-	if (!path->is_up || path->paths->facts.is_session || path->paths->facts.reserves != 1)
+	if (!path->is_up || path->pending > 0 || path->paths->facts.is_session ||
+	    path->paths->facts.reserves != 1)
 		return;
 	path->errors = device_errors(path->url);
-	if (path->errors != before)
+	path->own_errors = 0;
+	if (path->errors - before > own)
 		path->paths->hooks->attention(path->paths->context, path_number(path),
 					      PR_ATTENTION_RESET);
 }
@@ -302,7 +308,7 @@ static void map_follow(struct pr_paths *paths, const struct multipath *map)
 		path_close(path);
 		*path = (struct path){ .paths = paths };
 	}
-	paths->beyond = 0;
+	paths->beyond = map->unlisted;
 	for (unsigned i = 0; i < map->count; i++) {
 		struct path *path = path_find(paths, NULL);
 
@@ -393,7 +399,9 @@ const struct pr_facts *pr_paths_facts(struct pr_paths *paths)
 			facts->awaits_by = path->url;
 	}
 	if (facts->paths == 0 || paths->beyond > 0)
-		err_set(&facts->problem, RC_CONFIG, "see multipath -ll",
+		err_set(&facts->problem, RC_CONFIG,
+			paths->beyond ? "present the disk on fewer ports; see multipath -ll"
+				      : "see multipath -ll",
 			"%s: has %u paths, and 1 to %d can be registered", facts->name,
 			facts->paths, PR_PATHS_MAX);
 	return facts;

@@ -61,6 +61,9 @@ static const struct sense_row {
 	REFUSAL(0x26, ANY, INVALID_PARAMETER), /* 26/02: parameter value invalid, among others */
 	REFUSAL(0x55, 0x04, NO_ROOM),
 #undef REFUSAL
+	/* "Logical unit communication failure" is no promise that nothing was done. LIO answers so
+	 * to a REGISTER that it has carried out and could not save (pr_core_readback.h). */
+	{ KEY_NOT_READY, 0x08, ANY, PR_MEANS_FAILED, PR_ATTENTION_NONE },
 };
 
 static const struct key_row {

@@ -8,6 +8,7 @@
 #include "cli/common/ask.h"
 #include "cli/common/output.h"
 #include "cli/pr/session.h"
+#include "reservations/pr_core_readback.h"
 
 uint32_t pr_run_key_count(const struct pr_run *run, uint64_t key)
 {
@@ -81,6 +82,15 @@ static int not_done(struct pr_run *run, enum pr_command command, const struct pr
 	return status;
 }
 
+static int change_send(struct pr_run *run, const struct pr_out *out, struct err *err)
+{
+	if (pr_client_change(run->client, out, &run->answer, err) != 0)
+		return err->rc;
+	if (run->answer.was_read_back)
+		cli_warn(run->cli, "%s " PR_READBACK_WARNING, pr_client_name(run->client));
+	return 0;
+}
+
 /* --register: our key, where none is. That it is there already is as good. */
 static int register_first(struct pr_run *run)
 {
@@ -89,12 +99,12 @@ static int register_first(struct pr_run *run)
 
 	if (!pr_given.registers)
 		return 0;
-	if (pr_client_out(run->client, &out, &run->answer, &err) != 0)
+	if (change_send(run, &out, &err) != 0)
 		return cli_fail(run->cli, &err);
 	pr_view_attentions(&run->out, &run->answer);
 	if (run->answer.reply.meaning == PR_MEANS_CONFLICT) {
 		out.key = run->key; /* our key over our key: only where it is registered */
-		if (pr_client_out(run->client, &out, &run->answer, &err) != 0)
+		if (change_send(run, &out, &err) != 0)
 			return cli_fail(run->cli, &err);
 	}
 	if (run->answer.reply.meaning == PR_MEANS_GOOD)
@@ -116,7 +126,7 @@ int pr_run_change(struct pr_run *run, const struct pr_change *change)
 
 	if (status)
 		return status;
-	if (pr_client_out(run->client, &change->out, &run->answer, &err) != 0)
+	if (change_send(run, &change->out, &err) != 0)
 		return cli_fail(run->cli, &err);
 	reply = run->answer.reply;
 	pr_view_attentions(&run->out, &run->answer);

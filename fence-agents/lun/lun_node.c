@@ -381,7 +381,9 @@ static int units_join(struct fence_ctx *ctx, uint64_t set, int is_admitted)
 		} else if (unit->is_void) {
 			lun_state_drop(&lun->state, unit->id);
 		}
-		if (unit->outcome == LUN_OK && unit->wants_aptpl && !unit->has_aptpl)
+		if (unit->outcome == LUN_OK && unit->has_read_back)
+			fence_warn(ctx, "%s " PR_READBACK_WARNING, unit->name);
+		else if (unit->outcome == LUN_OK && unit->wants_aptpl && !unit->has_aptpl)
 			fence_warn(ctx,
 				   "%s does not keep registrations through a loss of its power (no "
 				   "APTPL): after one, every node has to be restarted or admitted",

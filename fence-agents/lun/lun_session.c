@@ -25,6 +25,8 @@ enum {
 	REPLY_RESERVE_MS = 100, /* of the time of a step, to say what came of it */
 };
 
+static_assert((int)LUN_PATHS_MAX <= (int)PR_PATHS_MAX, "all paths may lead to one unit");
+
 static int unit_is_open(const struct lun_unit *unit)
 {
 	return unit->id[0] != '\0';
@@ -145,16 +147,20 @@ static void path_close(struct lun_path *path)
 /* The same unit, or two that call themselves by one name? */
 static int units_differ(const struct disk_facts *a, const struct disk_facts *b)
 {
-	return a->sectors != b->sectors || a->sector_bytes != b->sector_bytes ||
+	const bool has_sizes = !a->is_standby && !b->is_standby;
+
+	return (has_sizes && (a->sectors != b->sectors || a->sector_bytes != b->sector_bytes)) ||
 	       strcmp(a->vendor, b->vendor) != 0 || strcmp(a->product, b->product) != 0;
 }
 
 static const struct disk_facts *unit_facts(const struct lun_unit *unit)
 {
-	for (size_t i = 0; i < unit->paths_count; i++)
+	const struct disk_facts *facts = nullptr;
+
+	for (size_t i = 0; i < unit->paths_count && (!facts || facts->is_standby); i++)
 		if (unit->paths[i]->client)
-			return pr_client_facts(unit->paths[i]->client);
-	return NULL;
+			facts = pr_client_facts(unit->paths[i]->client);
+	return facts;
 }
 
 static struct lun_unit *unit_find(struct lun *lun, const char *id, unsigned group)
@@ -174,6 +180,7 @@ static int path_sort(struct fence_ctx *ctx, struct lun_path *path)
 	struct lun *lun = fence_data(ctx);
 	const struct disk_facts *facts = path->client ? pr_client_facts(path->client) : NULL;
 	struct lun_unit *unit = unit_find(lun, facts ? facts->id : "", path->group);
+	const struct disk_facts *known = unit ? unit_facts(unit) : nullptr;
 
 	if (!unit) {
 		unit = &lun->units[lun->units_count++];
@@ -184,13 +191,10 @@ static int path_sort(struct fence_ctx *ctx, struct lun_path *path)
 		return fence_fail(ctx, RC_CONFIG, "join with | only paths to one unit",
 				  "%s and %s are joined in devices=, but are two units (%s and %s)",
 				  unit->name, path->name, unit->id, facts->id);
-	if (facts && unit->id[0] && units_differ(facts, unit_facts(unit)))
+	if (facts && known && units_differ(facts, known))
 		return fence_fail(ctx, RC_CONFIG, "give each unit an identity of its own",
 				  "%s and %s call themselves by one name (%s), but are two units",
 				  unit->name, path->name, unit->id);
-	if (unit->paths_count == PR_PATHS_MAX)
-		return fence_fail(ctx, RC_CONFIG, NULL, "devices= has more than %d paths to %s",
-				  PR_PATHS_MAX, unit->name);
 	unit->paths[unit->paths_count++] = path;
 	if (facts) {
 		memcpy(unit->id, facts->id, sizeof unit->id);
@@ -235,6 +239,7 @@ int lun_session_open(struct fence_ctx *ctx)
 						: (uint8_t)(NEXUS_OF_LOOKS +
 							    getpid() % NEXUS_OF_LOOKS_COUNT),
 			  .open_timeout_ms = lun_step_left_ms(ctx),
+			  .commands_only = 1,
 			  .read_only = !lun->changes },
 		.timeout_ms = fence_opt_ms(ctx, "io_timeout"),
 	};

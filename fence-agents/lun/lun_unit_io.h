@@ -82,11 +82,12 @@ struct lun_unit {
 	/* Of the last call. */
 	enum lun_outcome outcome;
 	struct err err;
-	int was_sent;	   /* something may have changed */
-	int is_void;	   /* a failed join left no key, and never let this node write */
-	int has_succeeded; /* the new key has taken the place of the old one */
-	int needs_drain;   /* commands of the victim may still be on their way inside the target */
-	int has_aptpl;	   /* 1: registrations survive a loss of power; 0: not */
+	int was_sent;	    /* something may have changed */
+	int is_void;	    /* a failed join left no key, and never let this node write */
+	int has_succeeded;  /* the new key has taken the place of the old one */
+	int needs_drain;    /* commands of the victim may still be on their way inside the target */
+	int has_aptpl;	    /* 1: registrations survive a loss of power; 0: not */
+	bool has_read_back; /* a REGISTER failed and was carried out (pr_core_readback.h) */
 };
 
 /* Read keys and reservation, by any path. */

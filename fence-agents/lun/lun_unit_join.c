@@ -38,6 +38,7 @@ int join_run(struct run *run, struct lun_unit *unit)
 		run_begin(run, unit, unit->next_key, 0);
 		job_run(run, PR_JOB_JOIN, 0, 0, &result);
 	}
+	unit->has_read_back |= run->core.has_read_back;
 	if (result.outcome == PR_DONE)
 		return 0;
 	lun_unit_read(unit);
@@ -126,6 +127,8 @@ int is_let_in(struct lun_unit *unit, uint64_t key)
 /* Leave, to join again. Only who is in can leave: every path must say that it was. */
 static int leave_to_rejoin(struct lun_unit *unit, uint64_t key)
 {
+	const uint32_t generation = unit->keys.generation;
+
 	for (size_t i = 0; i < unit->paths_count; i++) {
 		enum pr_meaning meaning;
 
@@ -142,7 +145,14 @@ static int leave_to_rejoin(struct lun_unit *unit, uint64_t key)
 		key_withdraw(unit, key);
 		return 0;
 	}
-	return 1;
+	if (!unit->has_read_back)
+		return 1;
+	/* S10: reading back showed only that the key is gone. An ejection would have advanced the
+	 * generation; on LIO, where alone this is needed, unregistering does not. */
+	lun_unit_read(unit);
+	if (unit->outcome == LUN_OK && unit->keys.generation != generation)
+		unit->outcome = LUN_LOST;
+	return unit->outcome == LUN_OK;
 }
 
 void lun_unit_join(struct lun_unit *unit)

@@ -26,8 +26,9 @@ enum pr_meaning path_register(struct lun_unit *unit, struct lun_path *path, uint
 							    ? left_ms
 							    : unit->io_timeout_ms);
 		unit->was_sent = 1;
-		if (pr_client_out(path->client, &out, &answer, &ignored) != 0)
+		if (pr_client_change(path->client, &out, &answer, &ignored) != 0)
 			return PR_MEANS_NOT_SENT;
+		unit->has_read_back |= answer.was_read_back;
 		if (answer.reply.meaning == PR_MEANS_BUSY ||
 		    answer.reply.meaning == PR_MEANS_NOT_READY)
 			clock_sleep_until(mono_add_ms(clock_now(), BUSY_WAIT_MS));

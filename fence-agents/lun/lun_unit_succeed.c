@@ -91,6 +91,12 @@ static enum pr_meaning path_enter(struct lun_unit *unit, struct lun_path *path, 
 	if (meaning != PR_MEANS_GOOD)
 		return meaning;
 	meaning = path_register(unit, path, 0, unit->key);
+	/* It may share the registration of a path that has just entered. */
+	if (meaning == PR_MEANS_CONFLICT)
+		meaning = path_register(unit, path, unit->key, unit->key);
+	/* An ejection may have removed the key before it was read back. */
+	if (meaning == PR_MEANS_FAILED && carriers_ask(unit, carriers) == PR_MEANS_CONFLICT)
+		return PR_MEANS_CONFLICT;
 	if (meaning != PR_MEANS_GOOD && meaning != PR_MEANS_CONFLICT)
 		return meaning == PR_MEANS_ATTENTION ? PR_MEANS_REFUSED : meaning;
 	if (meaning == PR_MEANS_CONFLICT)

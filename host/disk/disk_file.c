@@ -364,10 +364,24 @@ static int facts_of_block(struct disk_file *file, const struct stat *status,
 	return 0;
 }
 
+/* Sector 0 of a partition is another for SCSI than for the block layer: by CDB we would write into
+ * the neighbour. A standby port has no size to compare. */
+static bool is_part_of_disk(dev_t device, const struct disk_facts *block,
+			    const struct disk_facts *scsi)
+{
+	char path[64];
+
+	if (!scsi->is_standby)
+		return block->sectors != scsi->sectors || block->sector_bytes != scsi->sector_bytes;
+	snprintf(path, sizeof path, "/sys/dev/block/%u:%u/partition", major(device), minor(device));
+	return access(path, F_OK) == 0;
+}
+
 /* Talk SCSI, if there is somebody who listens. `block` is what the block layer says of the same
  * descriptor, NULL for a generic node. */
-static int scsi_attach(struct disk_file *file, mono_t deadline, const struct disk_facts *block,
-		       struct disk_facts *facts, struct err *err)
+static int scsi_attach(struct disk_file *file, const struct disk_spec *spec, dev_t device,
+		       mono_t deadline, const struct disk_facts *block, struct disk_facts *facts,
+		       struct err *err)
 {
 	struct disk_facts scsi = { .kind = DISK_SG, .is_direct = 1 };
 	int rc = disk_sg_open(file->fd, file->name, &file->sg, err);
@@ -376,12 +390,10 @@ static int scsi_attach(struct disk_file *file, mono_t deadline, const struct dis
 		return rc;
 	file->unit = (struct scsi_unit){ .transport = disk_sg_transport,
 					 .device = file->sg,
-					 .name = file->name };
+					 .name = file->name,
+					 .commands_only = spec->options.commands_only };
 	rc = scsi_unit_open(&file->unit, deadline, &scsi, err);
-	/* Sector 0 of a partition is another for SCSI than for the block layer: by CDB we would
-	 * write into the neighbour. */
-	if (rc == 0 && block &&
-	    (block->sectors != scsi.sectors || block->sector_bytes != scsi.sector_bytes))
+	if (rc == 0 && block && is_part_of_disk(device, block, &scsi))
 		rc = err_set(err, RC_UNSUPPORTED, NULL, "%s: is a part of a SCSI disk", file->name);
 	if (rc != 0) {
 		disk_sg_close(file->sg);
@@ -412,14 +424,14 @@ static int facts_find(struct disk_file *file, const struct disk_spec *spec,
 
 	facts->kind = DISK_FILE;
 	if (is_scsi_generic(status))
-		return scsi_attach(file, deadline, NULL, facts, err);
+		return scsi_attach(file, spec, status->st_rdev, deadline, NULL, facts, err);
 	if (S_ISREG(status->st_mode))
 		return facts_of_file(file, spec, status, facts, err);
 	rc = facts_of_block(file, status, facts, err);
 	if (rc != 0 || is_mapped(status->st_rdev))
 		return rc;
 	/* Not a SCSI disk: then it is what it is. A SCSI disk that gives no answers is an error. */
-	rc = scsi_attach(file, deadline, facts, facts, &scsi_err);
+	rc = scsi_attach(file, spec, status->st_rdev, deadline, facts, facts, &scsi_err);
 	if (rc == 0 || rc == RC_UNSUPPORTED)
 		return 0;
 	*err = scsi_err;

@@ -253,7 +253,8 @@ static struct iscsi_disk *disk_new(const struct disk_spec *spec, struct err *err
 	disk->process = ISCSI_PROCESS_NONE;
 	disk->unit = (struct scsi_unit){ .transport = iscsi_transport,
 					 .device = disk,
-					 .name = spec->name };
+					 .name = spec->name,
+					 .commands_only = spec->options.commands_only };
 	snprintf(disk->start.initiator, sizeof disk->start.initiator, "%s",
 		 spec->options.initiator);
 	return disk;

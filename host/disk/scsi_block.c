@@ -34,6 +34,8 @@ enum {
 	KEY_UNIT_ATTENTION = 6,
 	KEY_DATA_PROTECT = 7,
 	KEY_ABORTED_COMMAND = 11,
+	ASC_NOT_READY = 0x04,
+	ASCQ_STANDBY = 0x0b,
 	ASC_NO_SUCH_LUN = 0x25,
 	ASC_RESET = 0x29, /* or a new nexus */
 
@@ -202,6 +204,18 @@ static int is_attention(const struct disk_result *result)
 	       sense.sense_key == KEY_UNIT_ATTENTION;
 }
 
+/* A port in ALUA standby must take INQUIRY and reservation commands, and need not take READ
+ * CAPACITY (SPC-4 r17, 5.9.2.4.4). Its path needs a key before the port becomes active. */
+static bool is_standby(const struct disk_result *result)
+{
+	struct sg_scsi_sense_hdr sense;
+
+	return result->status == SCSI_CHECK_CONDITION &&
+	       sg_scsi_normalize_sense(result->sense, (int)result->sense_bytes, &sense) &&
+	       sense.sense_key == KEY_NOT_READY && sense.asc == ASC_NOT_READY &&
+	       sense.ascq == ASCQ_STANDBY;
+}
+
 /* Ask for something, again while unit attentions come first. */
 static int ask(struct scsi_unit *unit, const char *what, const struct scsi_command *command,
 	       mono_t until, struct disk_result *result)
@@ -296,6 +310,12 @@ static int read_capacity(struct scsi_unit *unit, mono_t until, struct disk_facts
 		if (rc == 0)
 			rc = scsi_capacity_10_decode(data, result.bytes, facts);
 	}
+	if (unit->commands_only && is_standby(&result)) {
+		facts->is_standby = true;
+		facts->sectors = 0;
+		facts->sector_bytes = facts->physical_bytes = 512;
+		return 0;
+	}
 	if (result.rc != 0) {
 		*err = result.err;
 		return result.rc;
@@ -354,7 +374,7 @@ int scsi_unit_open(struct scsi_unit *unit, mono_t until, struct disk_facts *fact
 		rc = identity_read(unit, until, facts, facts->id, err);
 	if (rc == 0)
 		rc = read_capacity(unit, until, facts, err);
-	if (rc == 0)
+	if (rc == 0 && !facts->is_standby)
 		rc = read_mode(unit, until, facts, err);
 	unit->sector_bytes = facts->sector_bytes;
 	facts->has_scsi = 1;

@@ -45,6 +45,7 @@ struct scsi_unit {
 	scsi_transport *transport;
 	void *device;
 	const char *name;
+	bool commands_only;	 /* of disk_options: a standby port will do */
 	struct disk_facts facts; /* as read when it was opened */
 	mono_t identify_at;
 	uint32_t sector_bytes;

@@ -25,7 +25,9 @@
 #include "tests/sim/random.h"
 #include "tests/sim/sim.h"
 
-#define RUNS ((int)sim_runs(3000))
+static unsigned runs_divisor = 1;
+
+#define RUNS ((int)sim_runs(3000 / runs_divisor))
 
 enum { NODES = 2, CLUSTER = 0xbadcafe, READS_MAX = 64, NOBODY = -1 };
 
@@ -89,6 +91,9 @@ static void ejection_note(const struct pr_out *out)
 /* What happens just before the next registration from nothing. */
 static void (*before_entry)(void);
 
+/* The same for the next RELEASE, by which a node asks whether it is let in. */
+static void (*before_release)(void);
+
 struct pr_client {
 	int node, nexus;
 };
@@ -112,8 +117,11 @@ static void command(struct pr_client *client, const struct pr_out *out, const ui
 	lost_after = !lost_before && is_lost();
 	*answer = (struct pr_client_answer){ .reply = { .meaning = PR_MEANS_NO_ANSWER } };
 	if (!lost_before) {
+		const uint32_t generation = model.generation;
+
 		pr_model_command(&model, client->nexus, cdb, list, bytes, &said);
-		if (out && said.status == 0)
+		if (out && (said.status == 0 ||
+			    (model.limits.cannot_save && model.generation != generation)))
 			ejection_note(out);
 	}
 	if (lost_before || lost_after) {
@@ -146,6 +154,12 @@ int pr_client_out(struct pr_client *client, const struct pr_out *out,
 		void (*happen)(void) = before_entry;
 
 		before_entry = NULL;
+		happen();
+	}
+	if (before_release && out->command == PR_RELEASE) {
+		void (*happen)(void) = before_release;
+
+		before_release = nullptr;
 		happen();
 	}
 	command(client, out, cdb, list, bytes, answer);
@@ -266,7 +280,7 @@ static void *node_main(void *context)
 static void world_begin(const struct pr_model_limits *limits)
 {
 	memset(nodes, 0, sizeof nodes);
-	pr_model_init(&model, limits, 1);
+	pr_model_init(&model, limits, 2);
 	ejected_count = 0;
 	is_back = 0;
 	for (int i = 0; i < NODES; i++) {
@@ -415,13 +429,12 @@ static size_t keys_left(void)
 	return lun_unit_count_node(&nodes[1].unit, key_of(&nodes[0], 0));
 }
 
-static void joins(unsigned loss_percent)
+static void joins(const struct pr_model_limits *limits, unsigned loss_percent)
 {
-	static const struct pr_model_limits limits;
 	int lost = 0, joined = 0;
 
 	for (uint64_t seed = 1; seed <= (uint64_t)RUNS; seed++) {
-		world_begin(&limits);
+		world_begin(limits);
 		node_join(&nodes[1]);
 		node_begin(&nodes[1], nodes[1].unit.key);
 		node_begin(&nodes[0], 0);
@@ -442,19 +455,18 @@ static void joins(unsigned loss_percent)
 
 static void a_join_and_an_off(void **)
 {
-	joins(0);
-	joins(8);
+	joins(&(struct pr_model_limits){}, 0);
+	joins(&(struct pr_model_limits){}, 8);
 }
 
-static void late_paths(unsigned loss_percent)
+static void late_paths(const struct pr_model_limits *limits, unsigned loss_percent)
 {
-	static const struct pr_model_limits limits;
 	int ok = 0, lost = 0;
 
 	for (uint64_t seed = 1; seed <= (uint64_t)RUNS; seed++) {
 		size_t left;
 
-		world_begin(&limits);
+		world_begin(limits);
 		node_join(&nodes[0]);
 		node_join(&nodes[1]);
 		late_begin(&nodes[0]);
@@ -485,8 +497,8 @@ static void late_paths(unsigned loss_percent)
 
 static void a_late_path_and_an_off(void **)
 {
-	late_paths(0);
-	late_paths(8);
+	late_paths(&(struct pr_model_limits){}, 0);
+	late_paths(&(struct pr_model_limits){}, 8);
 }
 
 /* Where the off is over before the late path is taken in, that registers nothing, not for a moment. */
@@ -535,13 +547,72 @@ static void late_path_across_an_off(void **)
 	assert_int_equal(keys_left(), 0);
 }
 
+/* ---- arrays that differ ---- */
+
+static void with_registers_that_fail(void **)
+{
+	static const struct pr_model_limits limits = { .cannot_save = true };
+
+	runs_divisor = 10;
+	races_run(&limits, 0);
+	races_run(&limits, 8);
+	joins(&limits, 0);
+	late_paths(&limits, 0);
+	late_paths(&limits, 8);
+	runs_divisor = 1;
+}
+
+/* Both paths of a second host port come late, and the array has one registration for them. */
+static void late_paths_share_a_registration(void **)
+{
+	struct node *node = &nodes[0];
+	struct pr_client client = {};
+	struct lun_path path = { .url = "/dev/sdc", .name = "z", .client = &client };
+
+	world_begin(&(struct pr_model_limits){ .host_port_registers = true });
+	node_join(node);
+	late_begin(node);
+	client.nexus = pr_model_nexus(&model, &model.nexuses[node->late_client.nexus].initiator, 2);
+	node->unit.paths[node->unit.paths_count++] = &path;
+	node_on_late(node);
+	assert_int_equal(node->unit.outcome, LUN_OK);
+	assert_int_equal(model.registrations_count, 2);
+	lun_unit_check(&node->unit);
+	assert_int_equal(node->unit.outcome, LUN_OK);
+}
+
+static void off_and_a_failure(void)
+{
+	node_off(&nodes[1]);
+	model.failures_due = 1;
+}
+
+/* S10: a joining node is ejected, and the REGISTER by which it would notice fails without effect. */
+static void a_failed_leave_hides_no_ejection(void **)
+{
+	world_begin(&(struct pr_model_limits){ .changes_count_oddly = 1, .attention_first = 1 });
+	node_join(&nodes[1]);
+	node_begin(&nodes[0], 0);
+	before_release = off_and_a_failure;
+	node_on_fresh(&nodes[0]);
+	assert_true(nodes[1].has_won);
+	assert_int_equal(nodes[0].unit.outcome, LUN_LOST);
+	assert_false(is_back);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(as_the_standard_says),	   cmocka_unit_test(as_tgt_does),
-		cmocka_unit_test(with_lost_answers),	   cmocka_unit_test(a_join_and_an_off),
-		cmocka_unit_test(a_late_path_and_an_off),  cmocka_unit_test(late_path_after_an_off),
+		cmocka_unit_test(as_the_standard_says),
+		cmocka_unit_test(as_tgt_does),
+		cmocka_unit_test(with_lost_answers),
+		cmocka_unit_test(a_join_and_an_off),
+		cmocka_unit_test(a_late_path_and_an_off),
+		cmocka_unit_test(late_path_after_an_off),
 		cmocka_unit_test(late_path_across_an_off),
+		cmocka_unit_test(with_registers_that_fail),
+		cmocka_unit_test(late_paths_share_a_registration),
+		cmocka_unit_test(a_failed_leave_hides_no_ejection),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -26,7 +26,8 @@ struct device {
 	uint32_t sector_bytes;
 	int lacks_page_83, lacks_capacity_16, lacks_caching_page, lacks_modes, lacks_sync;
 	int is_protected, has_fua, has_cache;
-	uint8_t serial; /* 0: none */
+	bool is_standby; /* ALUA: it takes only what SPC-4 r17, 5.9.2.4.4 demands */
+	uint8_t serial;	 /* 0: none */
 	/* What it does */
 	int attentions; /* so many first, for all but INQUIRY */
 	size_t fail_at; /* command that fails, counted from 1 */
@@ -143,6 +144,11 @@ static void transport(void *context, const struct scsi_command *command, mono_t,
 		say(result, SCSI_CHECK_CONDITION, 6, 0x29);
 		return;
 	}
+	if (device->is_standby && command->cdb[0] != 0x12 && command->cdb[0] != 0x1a) {
+		say(result, SCSI_CHECK_CONDITION, 2, 0x04);
+		result->sense[13] = 0x0b;
+		return;
+	}
 	switch (command->cdb[0]) {
 	case 0x12:
 		do_inquiry(device, command, result);
@@ -203,6 +209,30 @@ static void test_ordinary(void **)
 	assert_false(facts.is_read_only);
 	assert_true(unit.has_fua);
 	assert_int_equal(device.count, 4);
+}
+
+static void test_standby_port(void **)
+{
+	struct device device = ordinary;
+	struct disk_facts facts;
+	struct scsi_unit unit;
+	struct err err;
+
+	device.is_standby = true;
+	assert_int_equal(open_device(&device, &unit, &facts, &err), RC_BUSY);
+	unit.commands_only = true;
+	assert_int_equal(scsi_unit_open(&unit, MONO_NEVER, &facts, &err), 0);
+	assert_true(facts.is_standby && facts.has_scsi);
+	assert_string_equal(facts.id, "naa.5001020304050607");
+	assert_int_equal(facts.sectors, 0);
+
+	/* Not ready for another reason. */
+	device = ordinary;
+	device.fail_at = 3;
+	device.status = SCSI_CHECK_CONDITION;
+	device.key = 2;
+	device.asc = 0x04;
+	assert_int_equal(scsi_unit_open(&unit, MONO_NEVER, &facts, &err), RC_BUSY);
 }
 
 static void test_old_device(void **)
@@ -645,6 +675,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_ordinary),
 		cmocka_unit_test(test_old_device),
+		cmocka_unit_test(test_standby_port),
 		cmocka_unit_test(test_unit_is_swapped),
 		cmocka_unit_test(test_unit_is_swapped_without_a_reset),
 		cmocka_unit_test(test_resets_cost_no_request),

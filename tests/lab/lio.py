@@ -3,7 +3,9 @@
 
 Its LUN is a disk of the guest, so that it outlives the guest's reset and can be slowed down from
 outside. Reservations that are to survive (APTPL) lie on a second disk, written through; LIO leaves
-it to whoever sets it up to read them back, so restore() does what targetcli would do.
+it to whoever sets it up to read them back, so RESTORE does what targetcli would do. No package of
+Debian 12 creates the directory for them, so it is missing here too unless a case asks for it. LIO
+then carries out each REGISTER, and answers that it failed.
 """
 
 import os
@@ -57,10 +59,12 @@ def address(network, host=1):
 
 class Lio:
     """The target guest. names: initiators that may log in; size_mib: of its LUN; portals: how many
-    it has beside the one for the host, each at port 3261 in a network of its own."""
+    it has beside the one for the host, each at port 3261 in a network of its own; saves: it has
+    the directory for APTPL."""
 
-    def __init__(self, lab, names=("a", "b"), size_mib=16, portals=0):
+    def __init__(self, lab, names=("a", "b"), size_mib=16, portals=0, saves=False):
         self.lab = lab
+        self.saves = saves
         self.names = [name if name.startswith("iqn.") else f"{IQN}:{name}" for name in names]
         self.disk = lab.disk(size_mib)
         self.notes = lab.disk(8)
@@ -82,7 +86,7 @@ class Lio:
             set -e
             mkdir -p /var/target {STORE}
             mount -t ext4 -o sync /dev/vdb /var/target
-            mkdir -p /var/target/pr
+            {"mkdir -p /var/target/pr" if self.saves else ""}
             echo udev_path=/dev/vda >{STORE}/control
             echo {SERIAL} >{STORE}/wwn/vpd_unit_serial
             echo 1 >{STORE}/enable
@@ -115,6 +119,17 @@ class Lio:
         """(initiator, key) of each, in order, as the target itself has them."""
         listed = self.guest.run_quietly(f"cat {STORE}/pr/res_pr_registered_i_pts").out
         return sorted(re.findall(rf"Node: {IQN}:(\w+)\S* Key: (0x\w+)", listed))
+
+    def port_state(self, portal, state):
+        """Put a portal (0: the host's) into an ALUA group of its own: "active" or "standby"."""
+        self.guest.run(f"""set -e
+            group={STORE}/alua/group{portal}
+            if [ ! -d $group ]; then
+                mkdir $group
+                echo {portal + 1} >$group/tg_pt_gp_id
+                echo group{portal} >{CONFIGFS}/iscsi/{TARGET}/tpgt_{portal + 1}/lun/lun_0/alua_tg_pt_gp
+            fi
+            echo {dict(active=0, standby=2)[state]} >$group/alua_access_state""")
 
     def slow(self, iops):
         """So many reads and writes a second on the medium; 0: as fast as it goes."""

@@ -133,7 +133,9 @@ static void on_after(struct pr_world *, unsigned node, unsigned, const struct pr
 	struct watch *w = &watches[node];
 
 	snapshot();
-	if (reply->meaning != PR_MEANS_GOOD || !pr_command_is_out(send->command))
+	/* The model fails only a REGISTER that it has carried out. */
+	if ((reply->meaning != PR_MEANS_GOOD && reply->meaning != PR_MEANS_FAILED) ||
+	    !pr_command_is_out(send->command))
 		return;
 	/* What lands late is of an earlier job. */
 	if (send->token > w->token) {
@@ -378,12 +380,14 @@ static void heal(void)
 	}
 }
 
+static struct pr_model_limits array;
+
 static void run(uint64_t)
 {
-	struct pr_model_limits limits = { 0 };
+	struct pr_model_limits limits = array;
 
 	admissions = 0;
-	if (dice(3) == 0)
+	if (!array.cannot_save && !array.host_port_registers && dice(3) == 0)
 		pr_model_limits_tgt(&limits);
 	else
 		limits.attention_first = (int)dice(2);
@@ -411,12 +415,29 @@ static void run(uint64_t)
 
 static void test_runs(void **)
 {
+	array = (struct pr_model_limits){};
+	sim_play(&world.sim, RUNS, run);
+}
+
+static void test_shared_registrations(void **)
+{
+	array = (struct pr_model_limits){ .host_port_registers = true };
+	sim_play(&world.sim, RUNS, run);
+}
+
+static void test_registers_that_fail(void **)
+{
+	array = (struct pr_model_limits){ .cannot_save = true };
 	sim_play(&world.sim, RUNS, run);
 }
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(test_runs) };
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_runs),
+		cmocka_unit_test(test_shared_registrations),
+		cmocka_unit_test(test_registers_that_fail),
+	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -266,10 +266,15 @@ void model_conflict(struct pr_model_answer *answer)
 	answer->status = PR_STATUS_RESERVATION_CONFLICT;
 }
 
+void model_fail(struct pr_model_answer *answer)
+{
+	answer_sense(answer, KEY_NOT_READY, NO_COMMUNICATION);
+}
+
 void model_stranger(const struct pr_model *model, int own, struct pr_model_answer *answer)
 {
 	if (own == NOBODY && model->limits.strangers_find_no_unit && model->holder == NOBODY)
-		answer_sense(answer, KEY_NOT_READY, NO_COMMUNICATION);
+		model_fail(answer);
 	else
 		model_conflict(answer);
 }

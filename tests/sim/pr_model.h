@@ -22,7 +22,7 @@
 #include "tests/sim/pr_device_wire.h"
 
 enum {
-	PR_MODEL_NEXUSES_MAX = 16,
+	PR_MODEL_NEXUSES_MAX = 32,
 	PR_MODEL_REGISTRATIONS_MAX = 32,
 	PR_MODEL_ATTENTIONS_MAX = 32, /* queued for one nexus; more are dropped, oldest kept */
 };
@@ -74,6 +74,12 @@ struct pr_model_limits {
 	int persistence_by_all;	 /* APTPL of a REGISTER that unregisters counts, CLEAR ends it */
 	int access_by_direction; /* see pr_model_access() */
 	int says_compatible;	 /* REPORT CAPABILITIES: CRH, ALLOW COMMANDS 001b */
+	/* LIO without the directory DBROOT/pr (target_core_pr.c): a REGISTER that makes, replaces or
+	 * removes a registration does so, and then ends in NOT READY 08/00. APTPL stays off. */
+	bool cannot_save;
+	/* 3PAR, VNX (opensvc/opensvc#628): one registration serves all paths of an initiator port, as
+	 * if ALL_TG_PT were always set. */
+	bool host_port_registers;
 };
 
 /* tgt 1.0.85 as packaged by Debian 12. */
@@ -107,8 +113,9 @@ struct pr_model {
 	size_t registrations_count;
 	int holder; /* index of a registration; -1: none. All-registrants: one of them */
 	uint8_t type;
-	int persists; /* APTPL of the last REGISTER */
-	int is_lost;  /* the information was lost (44/01) */
+	int persists;	       /* APTPL of the last REGISTER */
+	int is_lost;	       /* the information was lost (44/01) */
+	unsigned failures_due; /* so many REGISTERs do nothing, and end in NOT READY 08/00 */
 };
 
 struct pr_model_answer {

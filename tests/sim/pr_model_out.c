@@ -15,7 +15,7 @@ static void registration_add(struct pr_model *model, const struct pr_initiator *
 	model->registrations[model->registrations_count++] = (struct pr_model_registration){
 		.key = key,
 		.initiator = *initiator,
-		.port = port,
+		.port = model->limits.host_port_registers ? 0 : port,
 	};
 }
 
@@ -102,6 +102,11 @@ static int model_register(struct pr_model *model, int nexus, const struct pr_out
 	int ignores = out->command == PR_REGISTER_AND_IGNORE;
 	size_t others;
 
+	if (model->failures_due > 0) {
+		model->failures_due--;
+		model_fail(answer);
+		return 0;
+	}
 	if ((model->limits.no_ports && (out->initiators_count || out->all_target_ports)) ||
 	    (model->limits.no_aptpl && out->aptpl) || (ignores && out->initiators_count)) {
 		model_refuse(model, answer, INVALID_PARAMETER);
@@ -143,6 +148,10 @@ static int model_register(struct pr_model *model, int nexus, const struct pr_out
 	}
 	if (out->service_key != 0)
 		model->persists = out->aptpl;
+	if (model->limits.cannot_save && (own != NOBODY || out->service_key != 0)) {
+		model->persists = 0;
+		model_fail(answer);
+	}
 	return out->service_key != 0 || !model->limits.changes_count_oddly;
 }
 

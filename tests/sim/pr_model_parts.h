@@ -44,6 +44,9 @@ int model_initiator_named(const struct pr_initiator *id, const struct pr_initiat
 int model_registration_belongs(const struct pr_model_registration *registration,
 			       const struct pr_model_nexus *nexus);
 
+/* LOGICAL UNIT COMMUNICATION FAILURE */
+void model_fail(struct pr_model_answer *answer);
+
 void model_attention_add(struct pr_model *model, struct pr_model_nexus *nexus, uint16_t code);
 
 /* Tell the nexuses of a registration, but not the one whose command does it. */

@@ -61,7 +61,7 @@ def lose(loser, winner):
 @case("fence_lun on LIO: abort, finality, another life, and a restart of the target", bound=420,
       guests=2)
 def on_lio(lab):
-    target = lio.Lio(lab, ("alpha", "beta"))
+    target = lio.Lio(lab, ("alpha", "beta"), saves=True)
     guest = lab.guest("a", cpus=2, disks=[target.lun("alpha"), target.lun("beta")],
                       programs=["fence_lun"])
     alpha, beta = Node(guest, "alpha", 0), Node(guest, "beta", 1)
@@ -130,7 +130,8 @@ def paths(lab):
     guest = lab.guest("a", disks=[target.lun(name) for name in ("alpha", "alpha2", "beta")],
                       programs=["fence_lun"])
     early, alpha, beta = Node(guest, "alpha", 0), Node(guest, "alpha", 0, 1), Node(guest, "beta", 2)
-    beta.lun(0, "on", "beta")
+    _, said = beta.lun(0, "on", "beta")
+    lab.check("dbroot" in said, "the target's missing directory is named")
     early.lun(0, "on", "alpha")
     lab.check(alpha.may_write(0) and not alpha.may_write(1), "one path is registered")
     first = set(alpha.keys())

@@ -428,3 +428,31 @@ def paths_change(lab):
     paths.restore(0)
     cluster.wait_writes(writer)
     lab.check(cluster.keys() == ["a", "a"], "multipathd has registered it, for lockd stands still")
+
+
+@case("multipath: a path in ALUA standby gets the key, from a target that fails each REGISTER",
+      bound=300, guests=2)
+def standby_path(lab):
+    cluster = Cluster(lab, portals=2)
+    a = Node(cluster, "a", 1, multipath.DEVICE, **multipath.hardware(lab, cluster.target))
+    paths = multipath.Paths(a.guest, cluster.target)
+    standby = f"/dev/{paths.disks[1]}"
+    # multipathd would register the path too, and so hide it.
+    paths.multipathd.kill()
+    paths.multipathd.wait()
+    cluster.target.port_state(2, "standby")
+    # LIO still answers READ CAPACITY there; test_scsi_block has a port that does not.
+    read = f"sg_raw -r 512 {standby} 28 0 0 0 0 0 0 0 1 0 2>&1"
+    lab.until(lambda: "standby" in a.guest.run(read, check=False).out, 60,
+              "the standby port to refuse a READ")
+    said = a.guest.run(f"holdfast pr register --key 0xa1 {standby}").out
+    lab.check("dbroot" in said and cluster.keys() == ["a"], "holdfast pr registers by it, and warns")
+    a.guest.run(f"holdfast pr unregister --key 0xa1 {standby}")
+    a.join()
+    a.take()
+    cluster.wait_keys(["a", "a"], "both paths have the key")
+    cluster.target.port_state(2, "active")
+    cluster.target.port_state(1, "standby")
+    a.guest.run(f"dd if=/dev/zero of={standby} bs=4096 count=1 oflag=direct")
+    a.release()
+    cluster.wait_keys([], "the release takes it from both")

@@ -134,14 +134,14 @@ def actions_tgt(lab):
       bound=300, guests=2)
 def actions_lio(lab):
     names = ("one", "two", "three")
-    target = lio.Lio(lab, names)
+    target = lio.Lio(lab, names, saves=True)
     guest = lab.guest("a", disks=[target.lun(name) for name in names])
     one, two, three = nexuses(guest, 3)
     can = json.dumps(one.tell("capabilities")[0])
     lab.note(f"REPORT CAPABILITIES: {can}")
     # NOT READY is what LIO says to a stranger while there is no reservation; with one that excludes
     # readers it does not even tell strangers the size of the unit.
-    registrations(lab, one, two, three, stranger="refused", reader=one)
+    registrations(lab, one, two, three, stranger="unknown", reader=one)
 
     one.do("reserve")
     full = [line for line in three.tell("full-status")[0] if line["kind"] == "registration"]
@@ -218,14 +218,14 @@ def judge(lab, result):
 
 @case("the model of reservations against LIO: random programs and the table of access", bound=240)
 def model_lio(lab):
-    target = lio.Lio(lab, (*RIVALS, f"{IQN}:other"))
+    target = lio.Lio(lab, (*RIVALS, f"{IQN}:other"), saves=True)
     judge(lab, lab.host(["sh", "-c", rivals(lab, "lio", [target.url()], 200) +
                          f"exec {lab.programs.parent}/tests/test_pr_targets"], within=200))
 
 
 @case("the model of reservations against LIO, by SG_IO", bound=300, guests=2)
 def model_lio_sg(lab):
-    target = lio.Lio(lab, RIVALS)
+    target = lio.Lio(lab, RIVALS, saves=True)
     guest = lab.guest("a", disks=[target.lun(f"n{n}") for n in range(4)],
                       programs=["test_pr_targets"])
     judge(lab, guest.run(rivals(lab, "lio", [f"/dev/sg{n}" for n in range(4)]) +
@@ -319,7 +319,7 @@ def abort_registrant(lab):
       bound=240, guests=2)
 def aptpl(lab):
     names = [f"{IQN}:{name}" for name in ("north", "south")]
-    target = lio.Lio(lab, (*names, "stranger"))
+    target = lio.Lio(lab, (*names, "stranger"), saves=True)
     stranger = Nexus(lab.guest("a", disks=[target.lun("stranger")]), 0, 0xc1)
     keys = {name: f"0x{0xa1 + n:016x}" for n, name in enumerate(names)}
 
