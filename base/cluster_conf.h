@@ -115,6 +115,10 @@ struct cluster_ignored {
 /* NO_QUORUM_POLICY; as enum view_policy. */
 enum cluster_policy { CLUSTER_STOP, CLUSTER_FREEZE, CLUSTER_SUICIDE };
 
+/* WATCHDOG_PROOF: does time prove the end of a lost node (S5)? With `auto` each node decides for
+ * itself; see machine_time_doubt() of host/machine.h. */
+enum cluster_time_proof { TIME_PROOF_NO, TIME_PROOF_YES, TIME_PROOF_AUTO };
+
 struct cluster_conf {
 	const char *name;	/* CLUSTER_NAME */
 	unsigned port;		/* CLUSTER_PORT */
@@ -128,7 +132,7 @@ struct cluster_conf {
 	uint32_t fence_ms;    /* FENCE_TIMEOUT */
 	uint32_t drift_ppm;
 	enum cluster_policy policy;
-	int watchdog_proves;				  /* WATCHDOG_PROOF */
+	enum cluster_time_proof watchdog_proves;	  /* WATCHDOG_PROOF */
 	int powers_on;					  /* POWER_ON_AFTER_FENCE */
 	int trusts_ids;					  /* GUARDED_DISK_TRUST_ID */
 	const char *event_program;			  /* EVENT_PROGRAM */

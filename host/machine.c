@@ -90,6 +90,23 @@ void machine_name(char *name, size_t size)
 	name[length] = '\0';
 }
 
+const char *machine_time_doubt(bool has_software_watchdog)
+{
+#if defined(__x86_64__) || defined(__i386__)
+	static char processor[8192]; /* enough for the flags of the first */
+
+	if (!processor[0] && file_read("/proc/cpuinfo", processor, sizeof processor) <= 0)
+		return "may be a virtual machine";
+	if (strstr(processor, " hypervisor"))
+		return "is a virtual machine";
+	return has_software_watchdog ? "has only a software watchdog" : nullptr;
+#else
+	/* Other processors have no flag that every hypervisor sets (S1). */
+	(void)has_software_watchdog;
+	return "may be a virtual machine";
+#endif
+}
+
 void machine_random(void *bytes, size_t count)
 {
 	uint8_t *at = bytes;

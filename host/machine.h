@@ -27,6 +27,11 @@ int machine_boot_text(char text[MACHINE_BOOT_TEXT_BYTES], struct err *err);
 /* The host's name up to its first dot, in letters that a record may hold; never empty. */
 void machine_name(char *name, size_t size);
 
+/* Why the time in which its watchdog resets this machine proves nothing to others (S5), as words
+ * that follow the machine's name; nullptr if it is a proof. A virtual machine can be paused with
+ * its watchdog, and resume at any moment. A watchdog in software hangs with the kernel. */
+const char *machine_time_doubt(bool has_software_watchdog);
+
 /* From the kernel; never fails on a machine that has come up. */
 void machine_random(void *bytes, size_t count);
 

@@ -31,6 +31,8 @@ const struct option_row cluster_create_options[] = {
 	  .text = &wish.watchdog },
 	{ "virtual", 0, NULL, "the machines can be paused, so a watchdog proves no end",
 	  .flag = &wish.is_virtual },
+	{ "watchdog-proof", 0, NULL, "a watchdog proves the end even of a virtual machine",
+	  .flag = &wish.trusts_watchdog },
 	{ "port", 0, "N", "of heartbeats and commands; invitations use the next",
 	  .number = &wish.port, .least = 1, .most = 65534 },
 	{ "config", 'c', "FILE", "take its fence devices; default: " CONF_PATH_DEFAULT,
@@ -69,6 +71,8 @@ int cluster_create_run(struct cli *cli)
 	if (cli->args_count == 2 && wish.disks_count + wish.servers_count == 0)
 		return cli_usage(cli,
 				 "two nodes need an arbiter: --lock DISK, or --quorum-server HOST");
+	if (wish.is_virtual && wish.trusts_watchdog)
+		return cli_usage(cli, "--virtual contradicts --watchdog-proof; give one of them");
 	for (size_t i = 0; i < cli->args_count; i++)
 		wish.nodes[wish.nodes_count++] = cli->args[i];
 	if (cli->conf_option || access(cli->conf_path, F_OK) == 0)

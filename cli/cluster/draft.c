@@ -18,6 +18,7 @@
 #include "fence-agents/fencer/agent_catalog.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "host/disk/iscsi_url.h"
+#include "host/machine.h"
 #include "host/trust.h"
 
 enum { NUMBERS_BYTES = 512 }; /* what draft_number() may add */
@@ -72,6 +73,12 @@ int draft_guard_find(struct admin *admin, const char *url)
 		return 0;
 	return ADMIN_FAIL(admin, RC_CONFIG, "check the path, or ask on a node that has the disk",
 			  "guarded disk %s: is missing on this node", url);
+}
+
+void draft_time_resolve(struct cluster_conf *conf)
+{
+	if (conf->watchdog_proves == TIME_PROOF_AUTO && machine_time_doubt(false))
+		conf->watchdog_proves = TIME_PROOF_NO;
 }
 
 int draft_guard_examine(struct admin *admin, const char *url)

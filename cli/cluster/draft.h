@@ -38,6 +38,9 @@ int draft_guard_find(struct admin *admin, const char *url);
 /* The same for a new one. Warn of its flaws, such as that it cannot reserve. */
 int draft_guard_examine(struct admin *admin, const char *url);
 
+/* For a forecast on a node: turn WATCHDOG_PROOF auto into "no" if this is a virtual machine. */
+void draft_time_resolve(struct cluster_conf *conf);
+
 /* Ask the agents of the file that the fence devices came from. has_power then means that a level cuts power (S9). */
 int draft_power_check(struct admin *admin, struct cluster_file *draft, const char *path);
 
@@ -61,7 +64,7 @@ struct draft_wish {
 	const char *servers[CLUSTER_ARBITERS_MAX]; /* HOST, HOST:PORT, [IP]:PORT */
 	const char *guards[CLUSTER_GUARDS_MAX];	   /* LOCK=DISK */
 	unsigned nodes_count, disks_count, servers_count, guards_count;
-	int has_disk_each, is_fast, is_virtual;
+	int has_disk_each, is_fast, is_virtual, trusts_watchdog;
 	const char *alternate, *watchdog;
 	const char *fence_path; /* a file whose fence devices are taken over */
 	unsigned port;

@@ -127,8 +127,8 @@ static void whole_add(struct cluster_file *draft, const struct draft_wish *wish,
 		snprintf(time, sizeof time, "%s%s", wish->watchdog, is_bare ? "s" : "");
 		draft_set(draft, "WATCHDOG_TIMEOUT", time, NULL);
 	}
-	if (wish->is_virtual)
-		draft_set(draft, "WATCHDOG_PROOF", "no", NULL);
+	if (wish->is_virtual || wish->trusts_watchdog)
+		draft_set(draft, "WATCHDOG_PROOF", wish->is_virtual ? "no" : "yes", NULL);
 	for (unsigned i = 0; i < wish->disks_count && !wish->has_disk_each; i++)
 		draft_set(draft, "CLUSTER_LOCK_LUN", wish->disks[i], NULL);
 	for (unsigned i = 0; i < wish->servers_count; i++)

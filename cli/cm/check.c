@@ -35,9 +35,9 @@ static void node_advise(struct admin *admin, const struct cluster_file *draft, u
 	else if (!node->has_power && !forecast.reset_ms)
 		advice = "only an operator can prove the end of its processes; add a FENCE_LEVEL, "
 			 "or let a watchdog prove it";
-	else if (!node->has_power && !conf->guards_count)
+	else if (!node->has_power && conf->watchdog_proves == TIME_PROOF_YES)
 		advice = "only time proves its end, which fails for a paused machine; add a "
-			 "FENCE_LEVEL or GUARDED_DISK";
+			 "FENCE_LEVEL";
 	if (advice)
 		admin_say(admin, "warning", "%s:%u: warning: if %s fails, %s", draft->path,
 			  node->line, node->name, advice);
@@ -363,6 +363,17 @@ static int machine_check(struct admin *admin, struct check *check)
 	return admin->err.rc;
 }
 
+/* The draft as it would work on this machine. The quick check is of the file alone. */
+static const struct cluster_file *as_forecast(const struct check *check)
+{
+	static struct cluster_file resolved;
+
+	resolved = check->draft;
+	if (!check->is_quick)
+		draft_time_resolve(&resolved.conf);
+	return &resolved;
+}
+
 int check_run(struct admin *admin, struct check *check)
 {
 	struct cluster_file *draft = &check->draft, *applied = &check->applied;
@@ -371,7 +382,7 @@ int check_run(struct admin *admin, struct check *check)
 	if ((has_applied && draft_fetch(admin, applied, NULL)) ||
 	    draft_read(admin, draft, check->path ?: applied->path))
 		return admin->err.rc;
-	advise(admin, draft);
+	advise(admin, as_forecast(check));
 	check->is_same = strcmp(draft->text, applied->text) == 0;
 	if (draft_number(admin, draft, has_applied ? &applied->conf : NULL))
 		return admin->err.rc;
@@ -382,7 +393,7 @@ int check_run(struct admin *admin, struct check *check)
 		admin_say(admin, "warning", "warning: %s; %s", draft->conf.flaw.text,
 			  draft->conf.flaw.next);
 	if (check->shows_chain)
-		chain_show(&admin->out, &draft->conf);
+		chain_show(&admin->out, &as_forecast(check)->conf);
 	if (check->is_quick)
 		return 0;
 	if ((has_applied && !check->is_same && change_check(admin, check)) ||

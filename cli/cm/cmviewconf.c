@@ -90,11 +90,12 @@ static json_t *conf_json(const struct cluster_conf *conf)
 		{ "fence_timeout_ms", conf->fence_ms },
 		{ "clock_drift_ppm", conf->drift_ppm },
 	};
-	json_t *all = json_pack("{s:s, s:s, s:b, s:b, s:b, s:s*}", "name", conf->name,
-				"no_quorum_policy", policies[conf->policy], "power_on_after_fence",
-				conf->powers_on, "watchdog_proof", conf->watchdog_proves,
-				"guarded_disk_trust_id", conf->trusts_ids, "event_program",
-				conf->event_program);
+	json_t *all = json_pack(
+		"{s:s, s:s, s:b, s:o, s:b, s:s*}", "name", conf->name, "no_quorum_policy",
+		policies[conf->policy], "power_on_after_fence", conf->powers_on, "watchdog_proof",
+		conf->watchdog_proves == TIME_PROOF_AUTO ? json_string("auto")
+							 : json_boolean(conf->watchdog_proves),
+		"guarded_disk_trust_id", conf->trusts_ids, "event_program", conf->event_program);
 
 	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
 		json_object_set_new(all, numbers[i].key, json_integer(numbers[i].value));

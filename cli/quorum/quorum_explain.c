@@ -211,6 +211,8 @@ static int explain(struct admin *admin)
 		return admin->err.rc;
 	if (!path && draft.self && draft_power_check(admin, &draft, draft.path))
 		return admin->err.rc;
+	if (!path)
+		draft_time_resolve(&draft.conf);
 	output_begin(out, headings, COLUMNS);
 	failures_show(admin);
 	left_out = splits_show(admin);

@@ -11,7 +11,9 @@
 #include "host/json.h"
 
 #define NO_WATCHDOG "no watchdog"
-#define WATCHDOG_NEXT "run watchdogd there, and lockd without --watchdog off"
+#define WATCHDOG_NEXT                                                                              \
+	"run watchdogd there, and lockd without --watchdog off; softdog and the watchdog of a "    \
+	"virtual machine count only with lockd --watchdog-proof"
 
 int survey_is_node(const struct survey *survey, const char *name)
 {

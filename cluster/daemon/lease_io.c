@@ -10,6 +10,7 @@
 #include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
 #include "host/json.h"
+#include "host/machine.h"
 #include "watchdog/client/watch_since_io.h"
 
 #define PROBE_NAME "clusterd-probe"
@@ -26,6 +27,7 @@ static struct {
 	char name[NAME_BYTES]; /* of the client */
 	struct holdfast_watchdog_terms terms;
 	struct err why;	 /* it was refused */
+	bool is_proof;	 /* as published by this incarnation: others may count on its time */
 	mono_t probe_at; /* watchdogd logs each probe, so terms that do not fit stand until then */
 } watchdog;
 
@@ -37,6 +39,17 @@ static struct dependant {
 } dependants[LEASE_DEPENDANTS_MAX];
 
 /* ---- the watchdog ---- */
+
+static const char *time_doubt(void)
+{
+	return machine_time_doubt(watchdog.terms.proof == HOLDFAST_WATCHDOG_PROOF_SOFTWARE);
+}
+
+static bool time_is_proof(const struct cluster_conf *conf)
+{
+	return conf->watchdog_proves == TIME_PROOF_YES ||
+	       (conf->watchdog_proves == TIME_PROOF_AUTO && !time_doubt());
+}
 
 static int watchdog_refused(const struct holdfast_watchdog_terms *terms)
 {
@@ -215,6 +228,10 @@ static int watchdog_renew(struct clusterd *daemon, const struct view_action *lea
 	if (watchdog.terms.device_ms > daemon->memory->published_ms &&
 	    terms_check(daemon->conf->watchdog_ms) == 0)
 		daemon->is_outdated = 1;
+	/* The hardware watchdog has failed, or is back. */
+	if (watchdog.terms.proof != HOLDFAST_WATCHDOG_PROOF_NONE &&
+	    watchdog.is_proof != time_is_proof(daemon->conf))
+		daemon->is_outdated = 1;
 	return terms_check(daemon->memory->published_ms);
 }
 
@@ -262,7 +279,8 @@ int lease_prepare(struct clusterd *daemon, uint32_t *watchdog_ms, struct err *er
 		if (daemon->conf->policy == CLUSTER_FREEZE)
 			watchdog.why.rc = 0; /* no lease needs it */
 	}
-	*watchdog_ms = memory->published_ms;
+	watchdog.is_proof = time_is_proof(daemon->conf);
+	*watchdog_ms = watchdog.is_proof ? memory->published_ms : 0;
 	return 0;
 }
 
@@ -461,9 +479,10 @@ static void status(struct clusterd *daemon, json_t *answer)
 				      (json_int_t)mono_left_ms(clock_now(), daemon->lease.until),
 				      "stop", daemon->lease.stop, "dependants", names));
 	json_object_set_new(answer, "watchdog",
-			    json_pack("{s:s, s:i, s:s, s:o*}", "state", watchdog_state(daemon),
-				      "timeout_ms", (int)watchdog.terms.device_ms, "proof",
-				      proofs[watchdog.terms.proof], "why",
+			    json_pack("{s:s, s:i, s:s, s:s*, s:o*}", "state",
+				      watchdog_state(daemon), "timeout_ms",
+				      (int)watchdog.terms.device_ms, "proof",
+				      proofs[watchdog.terms.proof], "doubt", time_doubt(), "why",
 				      clusterd_why(&watchdog.why)));
 }
 

@@ -10,7 +10,7 @@
 #include "cluster/daemon/clusterd.h"
 #include "cluster/lease_core.h"
 
-/* Before an incarnation begins: W as read back, or 0 where the cluster has no watchdogs. RC_STATE: the watchdog is
+/* Before an incarnation begins: W as read back, or 0 if no other node may count on it. RC_STATE: the watchdog is
  * not what the configuration demands (S9) and this node is no member, or a deadline that runs cannot be taken over. */
 int lease_prepare(struct clusterd *daemon, uint32_t *watchdog_ms, struct err *err);
 

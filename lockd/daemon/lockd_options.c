@@ -52,6 +52,9 @@ static const struct option_row rows[] = {
 	{ "watchdog", 0, "required|off",
 	  "off: nothing stands behind the lease; pills that end this node are declined",
 	  .choice = &given.watchdog, .words = "off|required" },
+	{ "watchdog-proof", 0, NULL,
+	  "others may count on the watchdog even if this is a virtual machine, or it is softdog",
+	  .flag = &given.trusts_watchdog },
 	{ "interval", 0, "TIME", "one read and one write of each disk as often as this",
 	  .ms = &given.interval_ms, .least = INTERVAL_LEAST_MS, .most = TIMEOUT_MOST_MS },
 	{ "io-timeout", 0, "TIME", "a request that takes longer has failed",
@@ -177,7 +180,7 @@ static int overrules_cluster(const struct lockd_options *o)
 {
 	return o->disks_count || o->guards_count || o->node || o->name ||
 	       o->expiry != defaults.expiry || o->watchdog != defaults.watchdog ||
-	       o->interval_ms != defaults.interval_ms ||
+	       o->trusts_watchdog || o->interval_ms != defaults.interval_ms ||
 	       o->io_timeout_ms != defaults.io_timeout_ms ||
 	       o->member_timeout_ms != defaults.member_timeout_ms ||
 	       o->lease_ms != defaults.lease_ms || o->has_drain;

@@ -58,6 +58,7 @@ struct lockd_options {
 	bool has_drain;	   /* the admin has set drain_ms, so it holds for every disk */
 	unsigned expiry;   /* enum lockd_expiry */
 	unsigned watchdog; /* 0: --watchdog off */
+	int trusts_watchdog; /* --watchdog-proof */
 	unsigned nexus;
 	int trusts_ids;	     /* a data disk needs no key to prove which it is */
 	unsigned priority;   /* SCHED_RR; 0: none */

@@ -10,6 +10,7 @@
 
 #include "base/timing.h"
 #include "host/clock.h"
+#include "host/machine.h"
 #include "lockd/daemon/lockd_state_io.h"
 #include "watchdog/client/watch_link_io.h"
 #include "watchdog/client/watch_since_io.h"
@@ -97,6 +98,14 @@ static int former_check(struct lockd *lockd, const char *name, struct err *err)
 		       (long long)mono_left_ms(clock_now(), former));
 }
 
+/* Why other nodes may not count on this node's watchdog (S5); nullptr if they may. */
+static const char *time_doubt(const struct lockd *lockd)
+{
+	const bool is_software = lockd->watch->terms.proof == HOLDFAST_WATCHDOG_PROOF_SOFTWARE;
+
+	return lockd->options.trusts_watchdog ? nullptr : machine_time_doubt(is_software);
+}
+
 int lockd_watch_open(struct lockd *lockd, struct err *err)
 {
 	struct lockd_watch *watch = calloc(1, sizeof *watch);
@@ -137,7 +146,13 @@ int lockd_watch_open(struct lockd *lockd, struct err *err)
 			       "give watchdogd a device (holdfast watchdog query), or give "
 			       "--watchdog off",
 			       "watchdogd: none of its devices would reset this machine");
-	if (watch->terms.proof == HOLDFAST_WATCHDOG_PROOF_SOFTWARE)
+	if (time_doubt(lockd))
+		daemon_log(
+			DAEMON_WARN,
+			"this node %s, so other nodes take none of its locks on a timeout alone; "
+			"guard their disks, or give --watchdog-proof if it is never paused",
+			time_doubt(lockd));
+	else if (watch->terms.proof == HOLDFAST_WATCHDOG_PROOF_SOFTWARE)
 		daemon_log(DAEMON_WARN, "the watchdog is a timer of this kernel, and dies with it");
 	return 0;
 }
@@ -146,7 +161,8 @@ uint32_t lockd_watch_device_ms(const struct lockd *lockd)
 {
 	const struct lockd_watch *watch = lockd->watch;
 
-	return watch->client && watch->terms.proof != HOLDFAST_WATCHDOG_PROOF_NONE
+	return watch->client && watch->terms.proof != HOLDFAST_WATCHDOG_PROOF_NONE &&
+			       !time_doubt(lockd)
 		       ? watch->terms.device_ms
 		       : 0;
 }
@@ -291,11 +307,11 @@ json_t *lockd_watch_json(const struct lockd *lockd)
 
 	if (!watch->client)
 		return json_pack("{s:s}", "state", lockd->options.watchdog ? "clusterd" : "off");
-	return json_pack("{s:s, s:s, s:i, s:i, s:s}", "state",
+	return json_pack("{s:s, s:s, s:i, s:i, s:s, s:s*}", "state",
 			 watch->is_refused ? "refused" : "renewed", "proof",
 			 proof_word(watch->terms.proof), "timeout_ms", (int)watch->terms.device_ms,
 			 "bound_ms", (int)watch->terms.bound_ms, "at_deadline",
-			 watch_expiry_word(watch->expiry));
+			 watch_expiry_word(watch->expiry), "doubt", time_doubt(lockd));
 }
 
 static int is_relied_on(const struct lockd *lockd)

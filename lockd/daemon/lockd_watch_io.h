@@ -38,7 +38,7 @@
  * fails if the deadline of a former lockd still runs. */
 int lockd_watch_open(struct lockd *lockd, struct err *err);
 
-/* W, 0 without a watchdog; the kinds of pills that can be acted on. */
+/* W, 0 without a watchdog that others may count on; the kinds of pills that can be acted on. */
 uint32_t lockd_watch_device_ms(const struct lockd *lockd);
 uint32_t lockd_watch_accepts(const struct lockd *lockd);
 

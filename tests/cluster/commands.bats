@@ -34,7 +34,7 @@ shows() { on "$1" cmviewcl -v -f line | grep -xF "$2"; }
 calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 
 @test "create and join: data is kept, a wrong token, disk or key is refused, an interruption does no harm" {
-	nodes up 2 --bare
+	nodes up 2 --bare --machines physical
 	run -4 on a holdfast status
 	[[ $output == *"nothing is set up"* ]]
 	local disk=/etc/holdfast/disk
@@ -75,7 +75,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 }
 
 @test "create tells that it waits for the first view" {
-	nodes up 2 --bare
+	nodes up 2 --bare --machines physical
 	inviting a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$(nodes url lock)" --member-timeout 4
 	nodes stop a lockd
 	on b holdfast cluster join 10.13.1.1 --timeout 120 <<<"$token" 3>&- &
@@ -87,7 +87,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 }
 
 @test "from cmquerycl to cmdeleteconf; a token is good once for each node" {
-	nodes up 3 --bare
+	nodes up 3 --bare --machines physical
 	on a cmquerycl -c sg -n a=10.13.1.1 -n b=10.13.1.2 -n c=10.13.1.3 -L "$(nodes url lock)" -C "$PWD/sg.conf"
 	echo 'MEMBER_TIMEOUT 4000000' >>sg.conf
 	on a cmapplyconf -t -C "$PWD/sg.conf" | grep 'Would create cluster sg'

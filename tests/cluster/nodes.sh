@@ -22,6 +22,8 @@
 #	    --bare			no key, no configuration, an empty lock disk; `systemctl` starts the daemons
 #	    --systemd FOLDER		the same, but a real systemd boots each machine, and `systemctl reboot` works.
 #					FOLDER is the DESTDIR of a `make install`. $NODES/a/units is its /lib/systemd/system.
+#	    --machines KIND		physical, virtual, like-host, or softdog: physical with that watchdog
+#					(like-host with --bare, else physical)
 #	    --cover FOLDER		what the machines write there does not reach the host
 #	    --owner PID			end with this process instead
 #	form			make the first view, and wait until all are quorate
@@ -60,7 +62,7 @@ export HOLDFAST_BUILD=${HOLDFAST_BUILD:-$(realpath "$here/../../build")}
 letters=abcdefghijklmnopq
 declare -A portal=([lock]=251 [data]=252)
 # What `up` was told.
-count=0 lock=file guard='' watchdog=2 reboot='' bmc='' ipv6='' packages='' bare='' systemd='' cover='' group='' nodes=() machines=() shared=()
+count=0 lock=file guard='' watchdog=2 reboot='' bmc='' ipv6='' packages='' bare='' systemd='' cover='' kind='' group='' nodes=() machines=() shared=()
 # shellcheck source=/dev/null
 [ ! -e "$NODES/settings" ] || source "$NODES/settings"
 
@@ -133,6 +135,7 @@ do_up() {
 		case $1 in
 		--guard | --reboot | --bmc | --bare) printf -v "${1#--}" 1 ;;
 		--lock | --watchdog | --spares | --owner | --cover) printf -v "${1#--}" %s "$2" && shift ;;
+		--machines) kind=$2 && shift ;;
 		--ipv6) ipv6=fd13:2:: ;;
 		--systemd) bare=1 systemd=$2 && shift ;;
 		--packages) packages=1 ;;
@@ -142,12 +145,13 @@ do_up() {
 		*) die "$1 is no option" ;;
 		esac
 	done
+	[[ -n $kind || -z $bare || -n $systemd ]] || kind=like-host
 	for ((i = 0; i < count + spares; i++)); do machines+=("${letters:i:1}"); done
 	nodes=("${machines[@]:0:count}")
 	group=room.$SRANDOM
 	mkdir -p "$NODES/jail"
 	mkfifo "$NODES/never"
-	declare -p count lock guard watchdog reboot bmc ipv6 packages bare systemd cover group nodes machines shared >"$NODES/settings"
+	declare -p count lock guard watchdog reboot bmc ipv6 packages bare systemd cover kind group nodes machines shared >"$NODES/settings"
 	(umask 077 && configuration >"$NODES/cluster.conf")
 	detached "$self" keeper "$owner"
 	patiently test -s "$NODES/room.pid" -a -e "$NODES/room.ready" || die "$(<"$NODES/console")"

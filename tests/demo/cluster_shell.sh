@@ -19,7 +19,7 @@ if ! cluster_can; then
 	echo "make cluster-shell: needs root, namespaces, control groups, FUSE and loop devices; make shell needs none" >&2
 	exit 1
 fi
-nodes up 2 --bare --bmc --packages --shared db --reboot --cover /srv --owner $$ </dev/null
+nodes up 2 --bare --machines physical --bmc --packages --shared db --reboot --cover /srv --owner $$ </dev/null
 lock=$(nodes url lock)
 cluster_form
 say "A database with its disk and its address is a package."

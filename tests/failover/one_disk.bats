@@ -42,7 +42,7 @@ sql() { on "$1" setpriv --reuid postgres psql -XqAt -h /run/db/socket -c "$2" po
 @test "a database on the second partition keeps its rows through a power failure" {
 	truncate -s 400M disk
 	printf '%s\n' 'label: gpt' 'size=64MiB, name=lock' 'size=256MiB, name=data' | sfdisk -q disk
-	nodes up 2 --bare --packages
+	nodes up 2 --bare --machines physical --packages
 	for node in a b; do
 		disk_attach $node
 		on $node sh -c "cp -r '$root/examples' /run && chmod -R a+rX,go-w /run/examples"

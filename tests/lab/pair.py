@@ -56,7 +56,8 @@ class Pair:
             self._bmcs_add()
         # The LUNs are tgtd's behind qemu: without --drain each move would wait for their command timeout.
         create = a.start("holdfast cluster create a=10.1.0.1,10.2.0.1 b=10.1.0.2,10.2.0.2 --lock /dev/vda --drain 0.5 "
-                         f"--member-timeout {member_seconds} --timeout {PATIENCE} {options}", name="create")
+                         f"--member-timeout {member_seconds} --timeout {PATIENCE} --watchdog-proof {options}",
+                         name="create")
         token = create.wait_line(r"(\w{4}-){5}\w{4}$", within=PATIENCE).text.split()[-1]
         b.run(f"echo {token} | holdfast cluster join 10.1.0.1", within=PATIENCE)
         lab.check(create.wait(within=PATIENCE) == 0, "one command on each node makes the cluster")

@@ -5,7 +5,7 @@
 #
 # Runs COMMAND in namespaces of its own (mount, pid, ipc, uts): its /dev has no watchdog and no
 # kmsg, its /proc/sysrq-trigger is a plain file, its /sys/class is empty (and is DIR/sys/class, for
-# devices.py to fill), its machine is called "jail", and the right to reboot is gone for good.
+# devices.py to fill), its machine is called "jail" and seems physical (DIR/cpuinfo), and the right to reboot is gone for good.
 # Before COMMAND starts, all of this is looked at once more from inside; what is not as it should
 # be ends here.
 #
@@ -99,6 +99,8 @@ mount -t tmpfs -o nodev,mode=755 class /sys/class
 mkdir /sys/class/watchdog
 mount --bind /sys/class "$dir/sys/class"
 [ ! -e /proc/sysrq-trigger ] || mount --bind "$dir/sysrq-trigger" /proc/sysrq-trigger
+sed 's/ hypervisor//' /proc/cpuinfo >"$dir/cpuinfo"
+mount --bind "$dir/cpuinfo" /proc/cpuinfo
 hostname jail
 
 exec setpriv --bounding-set="$no_rights" "$self" --look "$outer_pid_ns" "$outer_mount_ns" "$@"

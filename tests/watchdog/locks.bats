@@ -120,6 +120,18 @@ fate_is() { lock b list --json x | jq -e ".fate == \"$1\"" >/dev/null; }
 	grep -q '^sysrq b$' "$dir/then"
 }
 
+@test "S5: a virtual machine tells of no watchdog that others could count on, but with --watchdog-proof" {
+	sed '/^flags/s/$/ hypervisor/' /proc/cpuinfo >"$dir/cpuinfo"
+	node c 3
+	node d 4 --watchdog-proof
+	grep -q 'this node is a virtual machine' "$dir/c.log"
+	counted_on() {
+		lock b status --json | jq -e '[.peers[] | select(.state == "alive") | [.name, .watchdog_ms > 0]] ==
+			[["a", true], ["c", false], ["d", true]]'
+	}
+	eventually counted_on
+}
+
 @test "a holder that is proven over: broken without a word, and by whom" {
 	held_by_the_deaf
 	# At once: left alone, `lock run` ends by itself with the lease.

@@ -106,7 +106,12 @@ machine_mounts() {
 	printf '%s\n' "$(</proc/sys/kernel/random/uuid)" >/run/boot_id
 	# This /proc is a new one, without the cover of the jail.
 	[ ! -e /proc/sysrq-trigger ] || mount --bind "$NODES/jail/sysrq-trigger" /proc/sysrq-trigger
-	local binds=(/run/boot_id /proc/sys/kernel/random/boot_id "$NODES/$1/run" /run/holdfast
+	case $kind in
+	virtual) sed '/^flags/s/$/ hypervisor/' ;;
+	like-host) cat ;;
+	*) sed 's/ hypervisor//' ;;
+	esac </proc/cpuinfo >/run/fake/cpuinfo
+	local binds=(/run/boot_id /proc/sys/kernel/random/boot_id /run/fake/cpuinfo /proc/cpuinfo "$NODES/$1/run" /run/holdfast
 		"$NODES/$1/etc" /etc/holdfast "$NODES/$1/state" /var/lib/holdfast)
 	[ ! -e /etc/machine-id ] || binds+=("$NODES/$1/machine-id" /etc/machine-id)
 	printf '%s %s none bind\n' "${binds[@]// /\\040}" >/run/fake/fstab
@@ -138,6 +143,7 @@ do_init() {
 	exec 7<>/run/fake/trace
 	if [ "$watchdog" != none ]; then
 		: >/run/fake/watchdog0
+		[ "$kind" != softdog ] || printf '%s\n' 'identity=Software Watchdog' driver=softdog >/run/fake/watchdog0
 		/usr/bin/python3 -S "$here/../watchdog/devices.py" /run/fake /sys <>/run/fake/never &
 		patiently test -S /run/fake/devices.sock
 	fi

@@ -16,7 +16,7 @@ from lab.storage import IQN
 
 MEMBER_TIMEOUT = 5
 # The lease is long, so that time and watchdog explain no takeover here.
-OPTIONS = (f"--lease 20s --member-timeout {MEMBER_TIMEOUT}s --io-timeout 2s --drain 2s "
+OPTIONS = (f"--watchdog-proof --lease 20s --member-timeout {MEMBER_TIMEOUT}s --io-timeout 2s --drain 2s "
            "--priority 0")
 WRITERS = 4
 NOT_GOT, LOST = 120, 121  # of holdfast lock run
