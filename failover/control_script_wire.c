@@ -326,14 +326,18 @@ static void trimmed_add(struct script *s, const char *name, const char *value)
 	add(s, name, trimmed);
 }
 
-static void service_add(struct script *s, unsigned i)
+/* Returns whether the script turns the restarts of the service off, by an empty value. */
+static bool service_add(struct script *s, unsigned i)
 {
-	const char *restart = item(s, "SERVICE_RESTART", i);
+	char name[NAME_BYTES];
+	const char *restart = value_of(
+		s, name, (size_t)snprintf(name, sizeof name, "SERVICE_RESTART[%u]", i));
 
 	add(s, "service_cmd", item(s, "SERVICE_CMD", i));
 	if (!restart || is_blank(restart))
-		return;
+		return restart != nullptr;
 	trimmed_add(s, "service_restart", restart[1] == 'R' ? "unlimited" : restart + 2);
+	return false;
 }
 
 static int is_service(const struct package_line *line, const char *name)
@@ -349,17 +353,22 @@ static void services_add(struct script *s, const struct package *package)
 		const char *name = item(s, "SERVICE_NAME", i);
 		struct package_line line;
 		int is_within = 0;
+		bool never_restarts;
 
 		if (!name)
 			continue;
 		add(s, "service_name", name);
-		service_add(s, i);
+		never_restarts = service_add(s, i);
 		for (size_t at = 0; package_line_next(package, &at, &line);) {
 			if (line.row->part == RESOURCE_SERVICE && line.row->begins)
 				is_within = is_service(&line, name);
 			else if (line.row->part == RESOURCE_SERVICE && is_within)
 				line_add(s, &line);
+			if (is_within && strcmp(line.row->name, "service_restart") == 0)
+				never_restarts = false;
 		}
+		if (never_restarts)
+			add(s, "service_restart", "none");
 	}
 }
 

@@ -15,8 +15,8 @@
 #define SECONDS(otherwise, least_ms) .usual = (otherwise), .least = (least_ms), .most = 2000000000
 #define NO_TIMEOUT "no_timeout=4294967295"
 #define TIMEOUT(least_ms) SECONDS("no_timeout", least_ms), .words = NO_TIMEOUT
-#define WINDOW SECONDS("forever", 0), .words = "forever=0"
-#define RESTARTS .usual = "none", .words = "none=0|unlimited=1000000", .most = PACKAGE_INFINITY
+#define WINDOW SECONDS("600", 0), .words = "forever=0"
+#define RESTARTS .usual = "3", .words = "none=0|unlimited=1000000", .most = PACKAGE_INFINITY
 #define IGNORED(why) FORM_IGNORED, .help = (why)
 #define REFUSED(remedy) FORM_REFUSED, .help = (remedy)
 
@@ -54,9 +54,11 @@ const struct package_row package_rows[] = {
 	{ "halt_failure_policy", FORM_CHOICE, WHOLE(blocks), "basic",
 	  "when it cannot be stopped at all", .usual = "reset", .words = "reset|block",
 	  .only_places = 1 },
-	{ "takeover_proof", FORM_CHOICE, WHOLE(waits_for_all), "basic",
-	  "each resource waits for its own proof, or for all", .usual = "each",
-	  .words = "each|all" },
+	{ "takeover_proof", FORM_CHOICE, WHOLE(takeover_proof), "basic",
+	  "what waits until the end of a lost node is proven", .usual = "programs",
+	  .words = "programs|each|all" },
+	{ "disks_only", FORM_CHOICE, WHOLE(is_disks_only), "basic",
+	  "it can harm nothing but its guarded disks, or has no state", YES_NO("no") },
 	{ "script_log_file", FORM_TEXT, WHOLE(log_file), "basic", .help = "its log" },
 	{ "priority", FORM_NUMBER, WHOLE(priority), "basic", "1 is the highest",
 	  .usual = "no_priority", .words = "no_priority=0", .least = 1, .most = 3000,
@@ -65,7 +67,8 @@ const struct package_row package_rows[] = {
 	  "it leaves a node after so many failures", .usual = "1", .least = 1, .most = 255,
 	  .only_places = 1 },
 	{ "failure_window", FORM_DECIMAL, WHOLE(failure_window_ms), "basic",
-	  "seconds for which failures count", WINDOW, .only_places = 1 },
+	  "seconds for which failures count; auto: 600, or less if no node is left",
+	  SECONDS("auto", 0), .words = "forever=0|auto=4294967295", .only_places = 1 },
 	{ "failover_policy", FORM_CHOICE, WHOLE(failover), "failover", "which node is next",
 	  .usual = "configured_node", .words = "configured_node|min_package_node",
 	  .only_places = 1 },
@@ -121,7 +124,10 @@ const struct package_row package_rows[] = {
 
 	{ "ip_wait", FORM_CHOICE, WHOLE(ip_wait), "package_ip",
 	  "in a takeover, programs wait for the addresses; auto: units and agents do",
-	  .usual = "auto", .words = "no|yes|auto" },
+	  .usual = "yes", .words = "no|yes|auto" },
+	{ "ip_link_failover", FORM_CHOICE, WHOLE(follows_link), "package_ip",
+	  "it leaves a node on which an address has lost its link", YES_NO("yes"),
+	  .only_places = 1 },
 	{ "ip_subnet", FORM_IP_SUBNET, PART_WHOLE, 0, "package_ip",
 	  .help = "of the addresses that follow" },
 	{ "ip_address", FORM_ADDRESS, OF(ADDRESS, name), "package_ip",

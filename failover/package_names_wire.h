@@ -121,6 +121,9 @@ const char *package_mount_options(const struct resource *r);
 /* Can the rules across packages compare its mount point, and the source of a bind mount? Also true of what is no mount. */
 int package_mount_is_comparable(const struct resource *r);
 
+/* Would two mounts destroy it? A server's export, a bind mount and "tmpfs" are no disks. */
+bool package_mount_is_exclusive(const struct resource *r);
+
 /* Such a mount stores nothing, and shares nothing with another node. */
 int package_mount_is_in_memory(const struct resource *r);
 

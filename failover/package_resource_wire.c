@@ -177,10 +177,27 @@ int package_mount_is_comparable(const struct resource *r)
 	return (!point || path_is_comparable(point)) && (!source || path_is_comparable(source));
 }
 
+static const char *mount_type(const struct resource *r)
+{
+	return r->kind == RESOURCE_FILE_SYSTEM ? r->fs.type
+					       : package_agent_setting(r, "Filesystem", "fstype");
+}
+
+bool package_mount_is_exclusive(const struct resource *r)
+{
+	const char *source = mount_source(r), *type = mount_type(r) ?: "";
+
+	if (!source || strcmp(type, "gfs2") == 0 || strcmp(type, "ocfs2") == 0 ||
+	    options_bind(package_mount_options(r)))
+		return false;
+	if (source[0] == '/')
+		return source[1] != '/';
+	return source[strspn(source, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
+}
+
 int package_mount_is_in_memory(const struct resource *r)
 {
-	const int is_own = r->kind == RESOURCE_FILE_SYSTEM;
-	const char *type = is_own ? r->fs.type : package_agent_setting(r, "Filesystem", "fstype");
+	const char *type = mount_type(r);
 	const char *source = mount_source(r);
 
 	return type && source && options_have("tmpfs ramfs hugetlbfs", type) &&

@@ -328,8 +328,25 @@ static int set(struct parse *p, const char *key, const char *value)
 
 /* ---- parts ---- */
 
+static bool is_given(const struct parse *p, unsigned part, size_t field_at)
+{
+	for (const struct package_row *row = package_rows; row->name; row++)
+		if (row->part == part && row->at == field_at && p->seen_at[row - package_rows])
+			return true;
+	return false;
+}
+
+/* A number of restarts without a window counts for ever, as under Serviceguard. */
+static void restart_window_finish(struct parse *p, unsigned part)
+{
+	if (part < RESOURCE_KINDS && is_given(p, part, offsetof(struct resource, restarts)) &&
+	    !is_given(p, part, offsetof(struct resource, restart_window_ms)))
+		((struct resource *)p->open[part])->restart_window_ms = 0;
+}
+
 static int part_close(struct parse *p, unsigned part)
 {
+	restart_window_finish(p, part);
 	for (const struct package_row *row = package_rows; p->open[part] && row->name; row++)
 		if (row->part == part && row->is_needed && !p->seen_at[row - package_rows])
 			return fail_at(p, p->opened_at[part], "add it below this line",
@@ -548,19 +565,6 @@ static int resource_order(const void *left, const void *right)
 	return (int)a->line - (int)b->line;
 }
 
-/* Would two mounts destroy it? A server's export, a bind mount and "tmpfs" are no disks. */
-static int fs_is_exclusive(const struct resource *r)
-{
-	const char *type = r->fs.type ?: "";
-
-	if (strcmp(type, "gfs2") == 0 || strcmp(type, "ocfs2") == 0 ||
-	    options_bind(r->fs.mount_options))
-		return 0;
-	if (r->name[0] == '/')
-		return r->name[1] != '/';
-	return r->name[strspn(r->name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
-}
-
 static int resources_finish(struct parse *p)
 {
 	struct package *package = p->package;
@@ -593,7 +597,7 @@ static int resources_finish(struct parse *p)
 				       "its fs_mount_opt has more than -o and simple flags");
 		/* Also with `copies 1`: only a failover package has a lock, and is probed. */
 		if (package->type != PACKAGE_FAILOVER && r->kind == RESOURCE_FILE_SYSTEM &&
-		    fs_is_exclusive(r))
+		    package_mount_is_exclusive(r))
 			return fail_at(
 				p, r->line,
 				"put it into a failover package, or a local disk into /etc/fstab",
@@ -612,6 +616,52 @@ static int resources_finish(struct parse *p)
 	return is_halt_placed ? 0 : fail_at(p, 1, "add it", "halt_script needs a run_script");
 }
 
+/* The link that an address needs; its subnet is nullptr if the file does not tell. */
+static struct package_link link_of(const struct resource *resource)
+{
+	static const char *const agents[] = { "IPaddr2", "IPaddr", "IPv6addr" };
+	const char *address = resource_address(resource), *interface = nullptr;
+
+	/* A script of Heartbeat 1 may have a prefix length and an interface behind the address. */
+	if (!address || strpbrk(address, "/ \t"))
+		return (struct package_link){};
+	if (resource->kind == RESOURCE_ADDRESS)
+		interface = resource->ip.standby;
+	for (size_t i = 0; !interface && i < sizeof agents / sizeof *agents; i++)
+		interface = package_agent_setting(resource, agents[i], "nic");
+	return (struct package_link){ address, interface ?: "" };
+}
+
+static void links_list(struct package *package)
+{
+	for (unsigned s = 0; s < package->subnets_count; s++)
+		package->links[package->links_count++].subnet = package->subnets[s];
+	for (unsigned r = 0; package->follows_link && r < package->resources_count; r++) {
+		const struct package_link link = link_of(&package->resources[r]);
+
+		if (link.subnet)
+			package->links[package->links_count++] = link;
+	}
+}
+
+static int proofs_finish(struct parse *p)
+{
+	struct package *package = p->package;
+
+	package->waits_for_all = package->takeover_proof == TAKEOVER_PROOF_ALL;
+	if (package->waits_for_all && package->is_disks_only)
+		return fail_at(p, 1, "remove one of them",
+			       "disks_only yes contradicts takeover_proof all");
+	for (unsigned i = 0; package->is_disks_only && i < package->resources_count; i++) {
+		struct resource *r = &package->resources[i];
+
+		/* Only the node can tell whether the device of a mount is guarded. */
+		if (r->kind == RESOURCE_AGENT && !resource_use(r).source)
+			r->agent.is_disks_only = true;
+	}
+	return 0;
+}
+
 static int package_finish(struct parse *p)
 {
 	struct package *package = p->package;
@@ -628,7 +678,13 @@ static int package_finish(struct parse *p)
 		package->stickiness = package->fails_back ? 0 : PACKAGE_INFINITY;
 	if (!package->nodes_count)
 		package->nodes[package->nodes_count++].name = "*";
-	return resources_finish(p);
+	package->retries = package->failure_window_ms == UINT32_MAX;
+	if (package->retries)
+		package->failure_window_ms = PACKAGE_FAILURE_WINDOW_MS;
+	if (resources_finish(p) || proofs_finish(p))
+		return RC_CONFIG;
+	links_list(package);
+	return 0;
 }
 
 int package_read(struct package *package, const char *path, const char *text, size_t bytes,

@@ -125,6 +125,21 @@ struct package_weight {
 
 enum ip_wait { IP_WAIT_NO, IP_WAIT_YES, IP_WAIT_AUTO };
 
+/* takeover_proof: what waits until the end of a lost node is proven (S5). */
+enum takeover_proof : uint32_t {
+	TAKEOVER_PROOF_PROGRAMS, /* every program */
+	TAKEOVER_PROOF_EACH,	 /* the same, unless the package has guarded disks */
+	TAKEOVER_PROOF_ALL,	 /* every resource */
+};
+
+/* A network without which the package leaves its node. */
+struct package_link {
+	const char *subnet;    /* a monitored_subnet, or an address of the package */
+	const char *interface; /* of an address: its other interface, or ""; else nullptr */
+};
+
+constexpr uint32_t PACKAGE_FAILURE_WINDOW_MS = 600'000; /* with failure_window auto */
+
 struct package {
 	const char *name, *description;
 	enum package_type type;
@@ -139,11 +154,15 @@ struct package {
 	/* migration_threshold (1): with so many failures it leaves the node. They are forgotten after
 	 * failure_window without another (0: never). */
 	uint32_t threshold, failure_window_ms;
+	bool retries; /* failure_window auto: when no node is left, failures are forgotten sooner */
 	uint32_t run_ms, halt_ms, successor_halt_ms, disk_ms; /* UINT32_MAX: no_timeout */
 	/* halt_failure_policy, when all milder means have failed: "reset" the node, or "block" */
 	int blocks;
+	enum takeover_proof takeover_proof;
 	int waits_for_all; /* takeover_proof all: nothing starts before all of a lost node is proven */
+	int is_disks_only; /* disks_only: its programs can harm nothing but its guarded disks */
 	enum ip_wait ip_wait;
+	int follows_link; /* ip_link_failover */
 	uint32_t mount_retries, umount_retries;
 	const char *log_file; /* script_log_file */
 	struct package_dependency dependencies[PACKAGE_LIST_MAX];
@@ -153,6 +172,9 @@ struct package {
 	struct package_setting environment[2 * PACKAGE_LIST_MAX]; /* pev_*, names in capitals */
 	unsigned dependencies_count, criteria_count, weights_count, subnets_count,
 		environment_count, resources_count;
+	/* The first subnets_count are the monitored subnets, and the addresses follow. */
+	struct package_link links[PACKAGE_LIST_MAX + PACKAGE_RESOURCES_MAX];
+	unsigned links_count;
 	struct resource resources[PACKAGE_RESOURCES_MAX]; /* in the order of their start */
 	struct package_setting settings[PACKAGE_SETTINGS_MAX];
 	struct cluster_ignored ignored[CLUSTER_IGNORED_MAX];
@@ -226,6 +248,19 @@ enum resource_reach {
 
 enum resource_reach resource_reach(const struct resource *resource);
 int package_has_agent_beyond_disks(const struct package *package);
+
+/* S5: does the resource start only when nothing runs on the lost node any more? That takes its
+ * fence device, its watchdog or an operator. `is_guarded`: the package has guarded disks. The
+ * file cannot tell whether a device lies on those, so here it counts as if it did. */
+bool resource_awaits_end(const struct package *package, const struct resource *resource,
+			 bool is_guarded);
+
+/* The same for any part of a takeover of the package. */
+bool package_awaits_end(const struct package *package, bool is_guarded);
+
+/* Refuse an agent that would put one address, volume or disk on many nodes. This is no rule of
+ * package_read(), because a package that is stored already must still be readable. */
+int package_instances_check(const struct package *package, struct err *err);
 
 /* How far its own file keeps the package `name` away. Each value includes the one before. */
 enum exclusion { EXCLUDES_NOT, EXCLUDES_BESIDE, EXCLUDES_EVERYWHERE };

@@ -26,7 +26,8 @@ static const char *const clauses[WHYS] = {
 	[WHY_COPY_HALTED] = "the admin has halted it on $N",
 	[WHY_NOT_ENABLED] = "auto_run is off, so only the admin starts or moves it",
 	[WHY_DISABLED] = "its switching to $N is disabled",
-	[WHY_THRESHOLD] = "it has failed on $N; to allow it there again: holdfast package start $S",
+	[WHY_THRESHOLD] =
+		"it has failed on $N$T; to allow it there again: holdfast package start $S",
 	[WHY_RESET] = "it has reset $N, and may do so again; first mend what its log tells",
 	[WHY_REFUSED] = "its lock could not be had on $N; see holdfast package log -n $N $S",
 	[WHY_NO_DISK] =
@@ -104,8 +105,8 @@ static const char *criteria_list(const struct package *package, char text[WORD_B
 static const char *subnets_list(const struct package *package, char text[WORD_BYTES])
 {
 	text[0] = '\0';
-	for (unsigned s = 0; s < package->subnets_count; s++)
-		choice_add(text, package->subnets[s]);
+	for (unsigned s = 0; s < package->links_count; s++)
+		choice_add(text, package->links[s].subnet);
 	return text;
 }
 
@@ -125,6 +126,10 @@ static const char *word_of(const struct plan_world *world, unsigned package,
 		return criteria_list(world->packages[package], text);
 	case 'W':
 		return subnets_list(world->packages[package], text);
+	case 'T':
+		return world->packages[package]->failure_window_ms
+			       ? ", and is tried there again later"
+			       : "";
 	case 'X':
 		return world->states[reason.other].is_halted ? "the admin has halted"
 							     : "can run nowhere";

@@ -125,18 +125,13 @@ static void downs_add(const struct stepper *s, const struct item *item)
 
 /* ---- up ---- */
 
-/* S5: does its keeper wait for the lock, or for the lifetime of its addresses? */
+/* S5: may its keeper begin before the end of the lost node is proven? Then the keeper holds each
+ * resource back until that resource has its proof. */
 static int has_own_proof(const struct cluster_conf *conf, const struct package *package)
 {
 	if (package->waits_for_all)
 		return 0;
-	for (unsigned g = 0; g < conf->guards_count; g++)
-		if (strcmp(conf->guards[g].lock, package->name) == 0)
-			return 1;
-	for (unsigned r = 0; r < package->resources_count; r++)
-		if (package->resources[r].kind != RESOURCE_ADDRESS)
-			return 0;
-	return package->resources_count > 0;
+	return package_guards(package, conf) || !package_awaits_end(package, false);
 }
 
 static struct plan_reason copies_wait(struct stepper *s, const struct item *item, unsigned node,

@@ -336,6 +336,8 @@ static enum turn_action stop_claim(struct plan_world *world, const struct turn_f
 	if (copy->lacks == FAILURE_NETWORK && !has_successor(state, targets))
 		return TURN_STOP;
 	copy->failure = copy->lacks;
+	if (copy->lacks == FAILURE_NETWORK && fact->lacks_only_link)
+		return TURN_STOP;
 	if (!package->node_fails_fast || !matrix[copy->lacks].resets || fact->is_lack_old ||
 	    fact->is_spared)
 		return TURN_STOP;
@@ -448,6 +450,40 @@ static void unrest_count(struct plan_world *world, const struct plan *plan,
 	}
 }
 
+/* ---- when every node has failed ---- */
+
+uint32_t plan_retry_pause_ms(unsigned failures_in_row)
+{
+	constexpr uint32_t FIRST_MS = 5'000;
+	constexpr uint32_t LONGEST_MS = PACKAGE_FAILURE_WINDOW_MS / 2;
+	uint32_t pause_ms = FIRST_MS;
+
+	for (unsigned i = 1; i < failures_in_row && pause_ms < LONGEST_MS; i++)
+		pause_ms *= 2;
+	return pause_ms < LONGEST_MS ? pause_ms : LONGEST_MS;
+}
+
+/* Forget this node's failures of each package that should run, and for which the plan has no
+ * node. Returns whether it has forgotten any. */
+static bool stranded_retry(struct plan_world *world, const struct turn *turn,
+			   const struct plan *plan)
+{
+	bool has_forgotten = false;
+
+	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
+		struct package_state *state = &world->states[p];
+		struct copy *copy = &state->copies[turn->self];
+
+		if (!world->packages[p] || !turn->facts[p].may_retry || plan->targets[p] ||
+		    !state->is_enabled || state->is_halted || state->is_maintained ||
+		    copy->state != COPY_HALTED || !copy->failures || copy_is_barred_by_reset(copy))
+			continue;
+		copy->failures = 0;
+		has_forgotten = true;
+	}
+	return has_forgotten;
+}
+
 /* ---- the turn ---- */
 
 void plan_join(struct plan_world *world, unsigned node)
@@ -492,6 +528,10 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 		plan_join(world, turn->self);
 	dues_find(world, turn, plan, dues);
 	plan_make(world, plan);
+	if (stranded_retry(world, turn, plan)) {
+		dues_find(world, turn, plan, dues);
+		plan_make(world, plan);
+	}
 	unrest_count(world, plan, went_down);
 	undue_drop(plan, turn->self, dues);
 	for (size_t i = 0; i < plan->steps_count; i++) {

@@ -36,12 +36,17 @@ struct turn_fact {
 	uint8_t has_inner_lock; /* S8: its failure costs no node, for the lack of that lock may be the cause */
 	uint8_t wants_cycle; /* an agent or a unit of it restarts once its dependants have stopped */
 	uint8_t is_forgiven; /* failure_window has passed */
+	bool may_retry;	     /* plan_retry_pause_ms() has passed since it last ran anywhere */
 	uint8_t is_overdue;  /* successor_halt_timeout has passed */
 	uint8_t must_rest; /* it neither starts nor is attached now; after a failure here, for example */
 	uint8_t lacks, can_promote, is_role_unsure, is_cycling; /* as in struct copy */
 	uint8_t is_lack_old; /* it was found so after maintenance, a detach or a new file, and nothing has failed */
+	bool lacks_only_link; /* of an address; unlike a monitored_subnet, that never fails fast */
 	int32_t promotion;
 };
+
+/* How long a node waits before it tries a package again that no other node can run. */
+uint32_t plan_retry_pause_ms(unsigned failures_in_row);
 
 enum turn_action {
 	TURN_NOTHING,

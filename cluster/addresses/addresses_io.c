@@ -88,8 +88,9 @@ static void held_load(const struct ip *ip)
 
 /* ---- answers ---- */
 
-/* S1: null until that is known. */
-static json_t *subnet_is_up(const char *text)
+/* S1: null until that is known. For the address of a package `interface` is its own standby, or
+ * "" if it has none. For a subnet it is nullptr, and the standby of any address there will do. */
+static json_t *subnet_is_up(const char *text, const char *interface)
 {
 	const struct round *round = &part.round;
 	const struct netlink_address *own;
@@ -105,6 +106,8 @@ static json_t *subnet_is_up(const char *text)
 		return reach == INTERFACE_UNTOLD ? json_null()
 						 : json_boolean(reach == INTERFACE_PASSES);
 	}
+	if (interface)
+		return json_boolean(floating_look(round->home, interface).has_link);
 	FOR_EACH_HELD (it)
 		if (it->lan.has_link && it->address.interfaces[FLOATING_STANDBY][0] &&
 		    ip_contains(&it->address.ip, &ip))
@@ -115,11 +118,15 @@ static json_t *subnet_is_up(const char *text)
 static json_t *subnets_answer(const json_t *request)
 {
 	const json_t *subnets = json_object_get(request, "subnets");
+	const json_t *interfaces = json_object_get(request, "interfaces");
 	json_t *up = json_array();
 
-	for (size_t i = 0; i < json_array_size(subnets); i++)
-		json_array_append_new(up,
-				      subnet_is_up(json_string_value(json_array_get(subnets, i))));
+	for (size_t i = 0; i < json_array_size(subnets); i++) {
+		const char *subnet = json_string_value(json_array_get(subnets, i));
+
+		json_array_append_new(up, subnet_is_up(subnet, json_string_value(json_object_get(
+								       interfaces, subnet))));
+	}
 	return json_pack("{s:o}", "up", up);
 }
 

@@ -100,7 +100,7 @@ undo() {
 installer_run() {
 	local file files
 	read -ra files <<<"$2"
-	option monitor SUBNET none 'move it when its node loses the link to this subnet'
+	option monitor SUBNET none 'move it also when its node loses the link to this other subnet'
 	option print '' no 'only print the package files'
 	options_read "$1" "${@:3}"
 	derive
@@ -136,6 +136,4 @@ installer_run() {
 		holdfast package start "$(name_in "$file")" ||
 			die "the package and its data stay; mend the cause and start it, or see holdfast package remove and $0 --help"
 	done
-	[ "${value[monitor]}" != none ] || ! grep -q '^\s*ip_address' "${files[@]/#/$scratch/}" ||
-		echo "note: to move it when its address loses the link, it needs a monitored_subnet, as by --monitor; see holdfast-package.conf(5)"
 }

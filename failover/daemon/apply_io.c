@@ -65,6 +65,7 @@ static int text_take(struct change *change, const json_t *text, size_t index)
 	snprintf(origin, sizeof origin, "texts[%zu]", index);
 	p = package_read(package, origin, json_string_value(text) ?: "", json_string_length(text),
 			 &change->err)
+		    ?: package_instances_check(package, &change->err)
 		    ?: slot_choose(change, package);
 	if (p < 0) {
 		free(package);

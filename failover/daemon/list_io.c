@@ -190,7 +190,7 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	if (plan->targets[p] && hands_wait())
 		snprintf(why, sizeof why, "%s", hands_wait());
 	return json_pack("{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:b, s:o, s:s*, "
-			 "s:s*, s:o*, s:o*}",
+			 "s:s*, s:o*, s:o*, s:b}",
 			 "name", package->name, "type", types[package->type], "status", status,
 			 "state", word, "why", json_array_size(on) ? NULL : why, "on", on,
 			 "auto_run", state->is_enabled, "maintenance", state->is_maintained,
@@ -199,7 +199,9 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 			 "settled", is_settled, "nodes", copies, "awaits", awaited, "by_hand",
 			 runs_by_hand(p) ? node_name(packaged.self) : NULL, "legacy",
 			 look_legacy_flag(package), "left_stamp",
-			 mirror_leftovers(state) ? json_integer(state->left_stamp) : NULL);
+			 mirror_leftovers(state) ? json_integer(state->left_stamp) : NULL,
+			 "needs_end_proof",
+			 package_awaits_end(package, look_is_guarded(package->name)));
 }
 
 void list_packages_run(struct rpc_call *call)

@@ -107,7 +107,7 @@ static json_t *later_wait(const struct plan_world *world, const struct plan_step
 		    world->states[step->package].copies[n].state)
 			lost = n;
 	for (unsigned r = 0; lost && r < package->resources_count; r++)
-		if (resource_reach(&package->resources[r]) == REACH_BEYOND_DISKS)
+		if (resource_awaits_end(package, &package->resources[r], true))
 			return json_pack(
 				"{s:s, s:o}", "node", node_name(lost), "why",
 				json_sprintf("%s of %s starts only when nothing runs on %s",

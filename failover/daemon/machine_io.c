@@ -114,6 +114,24 @@ static int is_unleased(const struct local *local)
 	       local->report.detaches != local->order.detaches;
 }
 
+/* The pause counts from when the last instance stopped, on any node. So between two tries the
+ * package is seen to have failed, also by a command that waits for its start. */
+static bool retry_is_due(unsigned p, struct local *local)
+{
+	bool is_down = packaged.world.states[p].copies[packaged.self].failures &&
+		       packaged.world.packages[p]->retries;
+
+	FOR_EACH_NAMED_NODE (n)
+		is_down = is_down && (copy_state_of(p, n) == COPY_HALTED ||
+				      copy_state_of(p, n) == COPY_LOST);
+	if (!is_down)
+		local->down_since = (mono_t){};
+	else if (!local->down_since.ns)
+		local->down_since = clock_now();
+	return is_down && turn_is_due(mono_add_ms(local->down_since,
+						  plan_retry_pause_ms(local->failures_in_row)));
+}
+
 void machine_fact(unsigned p, struct turn_fact *fact)
 {
 	const struct package *package = packaged.world.packages[p];
@@ -136,6 +154,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		.is_forgiven = has_failed && package->failure_window_ms &&
 			       turn_is_due(
 				       mono_add_ms(local->failed_at, package->failure_window_ms)),
+		.may_retry = retry_is_due(p, local),
 		.lacks = lacks_disk(package, local) ? FAILURE_DISK : FAILURE_NONE,
 		.is_overdue = (uint8_t)mono_reached(awake_now(), local->overdue_at),
 		.must_rest = !turn_is_due(mono_add_ms(local->failed_at, REST_MS)),

@@ -123,6 +123,9 @@ void machine_report_tell(struct local *local)
 		machine_tell(local, DAEMON_WARN, "has restarted a service", now->restart_why);
 	}
 	if (now->failure && !told->failure) {
+		if (mono_diff_ms(local->failed_at, clock_now()) > PACKAGE_FAILURE_WINDOW_MS)
+			local->failures_in_row = 0;
+		local->failures_in_row++;
 		local->failed_at = clock_now();
 		machine_tell(local, DAEMON_FAULT, "has failed", now->text);
 	}

@@ -561,21 +561,25 @@ static void subnets_answered(void *, const json_t *answer, const struct err *err
 	subnets.asked = NULL;
 }
 
+/* `wanted`: by name, the `interface` of its struct package_link. */
 static void subnets_ask(json_t *wanted)
 {
+	json_t *interfaces = json_object(), *value;
 	const char *name;
 	struct err err;
-	json_t *value;
 
 	subnets.asked_at = clock_now();
 	subnets.again_at = mono_add_ms(subnets.asked_at, packaged.world.conf->polling_ms / 2);
 	subnets.asked = json_array();
 	json_object_foreach (wanted, name, value) {
 		json_array_append_new(subnets.asked, json_string(name));
+		if (json_is_string(value))
+			json_object_set(interfaces, name, value);
 	}
-	if (rpc_link_ask(&packaged.clusterd, "subnets",
-			 json_pack("{s:O}", "subnets", subnets.asked), subnets_answered, NULL,
-			 &err))
+	if (rpc_link_ask(
+		    &packaged.clusterd, "subnets",
+		    json_pack("{s:O, s:o}", "subnets", subnets.asked, "interfaces", interfaces),
+		    subnets_answered, NULL, &err))
 		subnets_answered(NULL, NULL, &err);
 }
 
@@ -595,10 +599,11 @@ int subnets_settle(void)
 		subnets.joined_at = clock_now();
 	subnets.since = packaged.since;
 	FOR_EACH_PACKAGE (p, &packaged.world)
-		for (unsigned s = 0; s < packaged.world.packages[p]->subnets_count; s++) {
-			const char *name = packaged.world.packages[p]->subnets[s];
+		for (unsigned s = 0; s < packaged.world.packages[p]->links_count; s++) {
+			const struct package_link *link = &packaged.world.packages[p]->links[s];
+			const char *name = link->subnet;
 
-			json_object_set_new(wanted, name, json_true());
+			json_object_set_new(wanted, name, json_pack("s?", link->interface));
 			is_complete &= json_object_get(subnets.up, name) != NULL;
 			if (mono_before(subnets.asked_at, subnet_rest_end(name)))
 				subnets.again_at = mono_min(subnets.again_at,
@@ -617,8 +622,8 @@ int subnets_are_in_doubt(unsigned p)
 {
 	const struct package *package = packaged.world.packages[p];
 
-	for (unsigned s = 0; s < package->subnets_count; s++)
-		if (subnet_is_in_doubt(package->subnets[s]))
+	for (unsigned s = 0; s < package->links_count; s++)
+		if (subnet_is_in_doubt(package->links[s].subnet))
 			return 1;
 	/* This node may have joined because the switch is back, before the owner has noticed that. */
 	FOR_EACH_NAMED_NODE (n) {
@@ -650,19 +655,23 @@ int value_fact(const struct package *package, struct turn_fact *fact)
 	const int is_promoted = fact->state == COPY_PROMOTING || fact->state == COPY_PROMOTED;
 	int are_all_up = 1, is_any_changing = 0;
 
-	for (unsigned s = 0; s < package->subnets_count; s++) {
-		const char *name = package->subnets[s];
+	for (unsigned s = 0; s < package->links_count; s++) {
+		const char *name = package->links[s].subnet;
+		const bool is_monitored = s < package->subnets_count;
 		const int flaps = subnet_flaps(name);
 		const int is_down = flaps || json_is_false(json_object_get(subnets.up, name));
 		const int is_changing = !flaps && subnet_is_changing(name);
 
-		if (is_changing ? fact->state == COPY_HALTED : is_down)
+		if (is_changing ? fact->state == COPY_HALTED : is_down) {
+			/* The monitored subnets come first. */
+			fact->lacks_only_link |= !is_monitored && !fact->lacks;
 			fact->lacks = FAILURE_NETWORK;
+		}
 		if (fact->state == COPY_HALTED && subnet_is_in_doubt(name))
 			fact->must_rest = 1;
 		else if (fact->state == COPY_HALTED && subnet_is_untold(name))
 			fact->lacks = FAILURE_NETWORK;
-		are_all_up &= !flaps && member_is_true(subnets.up, name);
+		are_all_up &= !is_monitored || (!flaps && member_is_true(subnets.up, name));
 		is_any_changing |= is_changing;
 	}
 	if (value_lacks(package, "", packaged.self, fact->state != COPY_HALTED))

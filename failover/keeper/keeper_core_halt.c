@@ -66,6 +66,16 @@ static int is_revocable(const struct keeper_core *core, unsigned item)
 	       !(core->needs[item] & ~(unsigned)PROVEN_DATA);
 }
 
+/* S5: may the item stay behind when the disks are given up? The processes that are left in the
+ * package's control group, item 0, may be those of any program. */
+static bool may_stay_behind(const struct keeper_core *core, unsigned item)
+{
+	for (unsigned i = 1; item == 0 && i <= core->count; i++)
+		if (!kind_is_device(keep_kind(core, i)) && !is_revocable(core, i))
+			return false;
+	return is_revocable(core, item);
+}
+
 /* The time for everything but the disks ends at revoke_at. A call that begins later gets a second. */
 static mono_t hurried(const struct keeper_core *core, mono_t until)
 {
@@ -349,7 +359,7 @@ void keep_halt_on(struct keeper_core *core)
 			return;
 		}
 		is_left |= it->is_touched;
-		may_revoke &= !it->is_touched || is_revocable(core, i);
+		may_revoke &= !it->is_touched || may_stay_behind(core, i);
 	}
 	if (!is_left) {
 		keep_act(core, ACT_RELEASE, 0);

@@ -34,21 +34,20 @@ static int is_guarded(const struct keeper *keeper, const struct resource *resour
 	return storage_is_guarded(keeper, device_of(resource));
 }
 
-static int acts_beyond_disks(const struct keeper *keeper, const struct resource *resource)
+/* S5: an ejection from the guarded disks is enough only for what can harm nothing else. */
+static bool awaits_end(const struct keeper *keeper, const struct resource *resource)
 {
-	const enum resource_reach reach = resource_reach(resource);
-
-	if (reach != REACH_OF_DEVICE)
-		return reach == REACH_BEYOND_DISKS;
-	return !storage_is_guarded_in_time(keeper, resource, device_of(resource), is_guarded);
+	if (!resource)
+		return !storage_guards(keeper);
+	if (resource_reach(resource) == REACH_OF_DEVICE)
+		return !storage_is_guarded_in_time(keeper, resource, device_of(resource),
+						   is_guarded);
+	return resource_awaits_end(keeper->package, resource, storage_guards(keeper));
 }
 
-/* S5: with the lock won, the old processes can store nothing. */
 unsigned program_needs(const struct keeper *keeper, const struct resource *resource)
 {
-	if (resource && acts_beyond_disks(keeper, resource))
-		return PROVEN_PROCESSES;
-	return storage_guards(keeper) ? 0 : PROVEN_PROCESSES;
+	return awaits_end(keeper, resource) ? PROVEN_PROCESSES : 0;
 }
 
 void environment_set(const char *name, const char *fmt, ...)

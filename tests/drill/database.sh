@@ -27,7 +27,8 @@ create)
 	umount /run/db
 	;;
 package)
-	printf '%s\n' "package_name db" "fs_name /dev/shared/db" "fs_directory /run/db" "fs_type ext4" \
+	printf '%s\n' "package_name db" "disks_only yes" "ip_wait auto" \
+		"fs_name /dev/shared/db" "fs_directory /run/db" "fs_type ext4" \
 		"ip_address 10.13.1.100" "service_name postgres" "service_user postgres" \
 		"service_cmd \"rm -f /run/db/pg/postmaster.pid /run/db/sockets/.s.*; exec $programs/postgres -D /run/db/pg\""
 	;;

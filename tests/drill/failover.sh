@@ -160,7 +160,7 @@ fi
 nodes up 2 --packages --shared db --lock tgtd --reboot --set "TIMING_PROFILE ${PROFILE:-fast}" --owner $$
 nodes form
 nodes on a holdfast lock run db -- "$here/database.sh" create
-{ "$here/database.sh" package && echo "failure_window 3"; } >"$work/db.conf"
+"$here/database.sh" package >"$work/db.conf"
 nodes on a holdfast package add "$work/db.conf" >>"$NODES/log"
 : >"$history"
 nodes room "$here/client.py" postgres "$history" $address $address 10.13.1.{1,2} &

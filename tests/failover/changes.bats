@@ -319,7 +319,7 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	op a package-apply "texts: [$(jq -Rs . db.conf)]"
 	for change in s:/run/zero:/other: s:/dev/one:/dev/other: 's:/two$:/other:' 's/ three/ other/' 's/ four/ other/' \
 		s/five/other/ /five/d '/five/a agent_parameter worker_pid /run/six' \
-		s/::101/::102/ '/agent_name last/,+1d' '/agent_name twin/,+2d' '/service_name slow/,+2d'; do
+		s/::101/::102/ '/agent_name last/,+1d' '/agent_name twin/,+2d' '/service_name slow/,+3d'; do
 		run ! op a package-apply "texts: [$(sed "$change" db.conf | jq -Rs .)]"
 		[[ $output == *"still uses"* ]]
 	done

@@ -4,6 +4,8 @@
 
 # shellcheck source=tests/cluster/nodes.bash
 source "$BATS_TEST_DIRNAME/../cluster/nodes.bash"
+# shellcheck source=tests/failover/no_retries.bash
+source "$BATS_TEST_DIRNAME/no_retries.bash"
 
 # cluster_begin COUNT [OPTION...]: for setup_file
 cluster_begin() {
@@ -56,7 +58,7 @@ package() {
 	SCRIPT
 	chmod +x "$1.sh"
 	printf '%s\n' "package_name $1" 'node_name a' 'node_name *' "service_name $1" "service_cmd $PWD/$1.sh" \
-		"service_ready_cmd \"/usr/bin/test -s $PWD/$1.\$(hostname).pid\"" "${@:2}" >"$1.conf"
+		"service_ready_cmd \"/usr/bin/test -s $PWD/$1.\$(hostname).pid\"" "${@:2}" | no_retries >"$1.conf"
 	added=("$1" "${added[@]}")
 	op a package-apply "texts: [$(jq -Rs . "$1.conf")]"
 }

@@ -130,7 +130,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	# shellcheck disable=SC2016
 	local command=(-- sh -c 'echo "<$1>"; exec sleep 3600' - "it's \$HOME")
 	says 0 'Would start one on a' package "${add[@]}" --preview "${command[@]}"
-	says 0 'note: .*monitored_subnet' package "${add[@]}" --preview "${command[@]}"
+	says 0 'Would add package one' package "${add[@]}" --preview "${command[@]}"
 	says 2 'one' package list one
 	says 0 'one is running on a' package "${add[@]}" "${command[@]}"
 	has_address a 10.13.2.77
@@ -191,7 +191,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 }
 
 @test "add fails for a subnet that no node has, and why tells how to start what was stopped" {
-	says 1 'each monitored_subnet' package add astray --set monitored_subnet=10.13.9.0 -- sleep 3600
+	says 1 'and monitored_subnet' package add astray --set monitored_subnet=10.13.9.0 -- sleep 3600
 	says 0 'is down, .* on b: 10.13.9.0' package why astray
 	package stop astray
 	says 0 'holdfast package start astray' package why astray
@@ -295,7 +295,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	mkfifo end
 	printf '%s\n' '#!/bin/sh' "echo \$SG_HALT_REASON >>$PWD/why" >script
 	chmod 755 script
-	package add frail --set "external_script=$PWD/script" -- cat "$PWD/end"
+	package add frail --set service_restart=none --set "external_script=$PWD/script" -- cat "$PWD/end"
 	echo >end
 	eventually runs frail b
 	says 1 'then: holdfast package start frail' on a holdfast status
@@ -308,7 +308,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 
 @test "a halted cluster shows its packages as halted, also one that had failed over" {
 	mkfifo end
-	package add frail -- cat "$PWD/end"
+	package add frail --set service_restart=none -- cat "$PWD/end"
 	echo >end
 	eventually runs frail b
 	package move web b
@@ -578,7 +578,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 
 @test "a move stops nothing if the target has lost the program; a start says that it lifts a bar" {
 	for node in a b; do on $node sh -c 'cp /bin/sleep /run/rest'; done
-	package add rests --node a --node b -- /run/rest 3602
+	package add rests --node a --node b --set service_restart=none -- /run/rest 3602
 	pid=$(on a pgrep -x rest)
 	on b rm /run/rest
 	says 1 'cannot move now .on b, .*/run/rest' package move --preview rests b

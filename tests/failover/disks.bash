@@ -6,6 +6,8 @@
 
 # shellcheck source=tests/cluster/nodes.bash
 source "$BATS_TEST_DIRNAME/../cluster/nodes.bash"
+# shellcheck source=tests/failover/no_retries.bash
+source "$BATS_TEST_DIRNAME/no_retries.bash"
 
 setup() {
 	nodes_setup
@@ -42,12 +44,13 @@ is_done() { [[ $(nodes ask "$@") == *'"ok":true'* ]]; }
 # must NODE OP [MEMBERS]
 must() { eventually is_done "$@"; }
 
-# db_add [LINE...]
+# db_add [LINE...]: it starts on the ejection alone, unless a line says otherwise
 db_add() {
 	local text
+	[[ $* == *takeover_proof* ]] || set -- 'takeover_proof each' "$@"
 	text=$(printf '%s\n' 'package_name db' 'node_name a' 'node_name b' "script_log_file $PWD/db.log" \
 		"fs_name ${SOURCE:-/dev/shared/db}" 'fs_directory /run/db' 'fs_type ext4' "$@" \
-		'service_name writer' "service_cmd \"exec /usr/bin/python3 -S $PWD/writer.py\"" | jq -Rs .)
+		'service_name writer' "service_cmd \"exec /usr/bin/python3 -S $PWD/writer.py\"" | no_retries | jq -Rs .)
 	must a package-apply "\"texts\":[$text]"
 }
 

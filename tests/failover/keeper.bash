@@ -6,6 +6,8 @@
 
 # shellcheck source=tests/wait.bash
 source "$BATS_TEST_DIRNAME/../wait.bash"
+# shellcheck source=tests/failover/no_retries.bash
+source "$BATS_TEST_DIRNAME/no_retries.bash"
 
 box_up() {
 	local home=$BATS_FILE_TMPDIR
@@ -49,7 +51,7 @@ inside() { nsenter --target "$BOX" --mount --net --pid --ipc --uts "$@" 3>&-; }
 ask() { inside "$HOLDFAST_BUILD/tests/keeper_ask" "$1" "$P" "${@:2}"; }
 await() { ask await "$1"; }
 text() { printf '%s\n' "package_name $P" 'node_name *' "$@"; }
-start() { text "$@" | ask start running; }
+start() { text "$@" | no_retries | ask start running; }
 validate() { text "$@" | inside holdfast-keeper --validate; }
 log() { cat "$HOLDFAST_STATE_DIR/packages/$P.log"; }
 logged() { grep -q "$1" "$HOLDFAST_STATE_DIR/packages/$P.log"; }

@@ -53,7 +53,7 @@ teardown() { nodes_teardown; }
 
 # fast_add PACKAGE LOCK COMMAND: a service under that lock, whose failure resets the node.
 fast_add() {
-	on a holdfast package add "$1" --node b --node a --set service_fail_fast_enabled=yes \
+	on a holdfast package add "$1" --node b --node a --set service_restart=none --set service_fail_fast_enabled=yes \
 		--set "script_log_file=$PWD/$1.log" -- "$HOLDFAST_BIN/holdfast" lock run --wait 900 "$2" -- sh -c "$3"
 }
 
@@ -84,7 +84,7 @@ fast_add() {
 
 @test "S8: a service that cannot have its lock does not fail fast" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	on a holdfast package add db --node b --node a --set service_fail_fast_enabled=yes -- \
+	on a holdfast package add db --node b --node a --set service_restart=none --set service_fail_fast_enabled=yes -- \
 		sh -c "until [ -e $PWD/go ]; do sleep 0.1; done; exec $HOLDFAST_BIN/holdfast lock run job -- sleep 900"
 	eventually on a holdfast lock run job -- true
 	nodes signal TERM b lockd

@@ -131,6 +131,9 @@ guest_add() {
 	on a holdfast package add db --node a --node b --set "script_log_file=$PWD/db.log" --agent "ocf:$PWD/guest" --set agent_disks_only=yes
 }
 
+# Past the check of `add`, which refuses a package that needs a proof where there is no watchdog.
+db_replace() { nodes ask "$1" package-apply "\"texts\":[$(jq -Rs . db.conf)]"; }
+
 @test "S11: a copy that has given up its disks fails each stop, and a rival waits for its reboot" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
 	guest_add
@@ -150,8 +153,7 @@ guest_add() {
 	run ! on b cmapplyconf -f -C unguarded.conf
 	[[ $output == *'left something'* ]]
 	on b holdfast package show --file db | sed /agent_disks_only/d | install -m 600 /dev/stdin db.conf
-	run ! on b holdfast package add --replace db.conf
-	[[ $output == *'cannot change'* ]]
+	db_replace b | grep 'cannot change'
 	nodes power off a
 	nodes power on a
 	on b holdfast package start -t 120 rival
@@ -168,7 +170,7 @@ guest_add() {
 
 @test "S11: a stop fails too if only a mount by hand keeps the disk" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
-	on a holdfast package add db -- sleep 900
+	on a holdfast package add db --disks-only -- sleep 900
 	on a mount --mkdir /dev/shared/db /run/db
 	mount_pin
 	run -1 on b holdfast package stop db
@@ -179,15 +181,14 @@ guest_add() {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
 	guest_add
 	on a holdfast package show --file db | sed '/^takeover_proof/d; /^package_name/a takeover_proof all' | install -m 600 /dev/stdin db.conf
-	on a holdfast package add --replace db.conf
+	db_replace a | grep '"ok":true'
 	must b package-move '"name":"db"'
 	await a .ejected
 	eventually db_says b '.nodes[0].revoked'
 	run on b holdfast package why db
 	[[ $output == *'db may still run on a'* ]]
 	sed -i /^takeover_proof/d db.conf
-	run ! on b holdfast package add --replace db.conf
-	[[ $output == *'cannot change'* ]]
+	db_replace b | grep 'cannot change'
 	on b cmmodpkg -e -n a db
 	eventually db_says b '.on == ["b"]'
 }
@@ -196,7 +197,7 @@ guest_add() {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
 	guest_add
 	on a holdfast package show --file db | sed /agent_disks_only/d | install -m 600 /dev/stdin db.conf
-	on a holdfast package add --replace db.conf
+	db_replace a | grep '"ok":true'
 	run -1 on b holdfast package move db b
 	db_says b '.nodes[0].leftovers and .on == []'
 }
@@ -228,7 +229,7 @@ guest_add() {
 @test "a disk that cannot reserve is not lost to the next lockd" {
 	truncate -s 1M plain
 	cluster 2 --packages --watchdog none --set 'MEMBER_TIMEOUT 5s' --set "GUARDED_DISK db $PWD/plain"
-	on a holdfast package add db --node a --node b -- sleep 900
+	on a holdfast package add db --node a -- sleep 900
 	on a holdfast package detach
 	nodes stop a lockd
 	nodes start a lockd

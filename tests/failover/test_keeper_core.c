@@ -32,7 +32,7 @@ static void on_a_disk_that_cannot_reserve_all_waits_for_the_lost_node(void **)
 
 static void a_database_starts_ahead_of_its_address(void **)
 {
-	begin(DISK ADDRESS SERVICE, 1, 0);
+	begin("ip_wait auto\n" DISK ADDRESS SERVICE, 1, 0);
 	THEN(LOCK(LOCK_HELD), "start1");
 	THEN(DONE(1), "defer2");
 	THEN(DONE(2), "start3");
@@ -44,16 +44,25 @@ static void a_database_starts_ahead_of_its_address(void **)
 	begin("ip_wait no\n" ADDRESS SERVICE AGENT, 1, 0);
 	THEN(LOCK(LOCK_HELD), "defer1");
 	/* Where it could not bind the address, it waits. */
-	begin(ADDRESS SERVICE, 1, 0);
+	begin("ip_wait auto\n" ADDRESS SERVICE, 1, 0);
 	THEN(LOCK(LOCK_HELD), "defer1");
 	THEN(FAILS(1), "");
 	THEN(tell(COPY_RUNNING, PROVEN_ADDRESSES), "start1");
 	THEN(DONE(1), "start2");
 }
 
+static void by_default_a_service_waits_for_its_address_and_restarts_three_times(void **)
+{
+	begin(USUAL_RESTARTS ADDRESS SERVICE, 1, 0);
+	THEN(LOCK(LOCK_HELD), "");
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "start1");
+	THEN(DONE(1), "start2");
+	assert_int_equal(core.items[2].restarts_max, 3);
+}
+
 static void only_the_first_service_goes_ahead(void **)
 {
-	begin(ADDRESS SERVICE "service_name m\nservice_cmd /m\n", 1, 0);
+	begin("ip_wait auto\n" ADDRESS SERVICE "service_name m\nservice_cmd /m\n", 1, 0);
 	THEN(LOCK(LOCK_HELD), "defer1");
 	THEN(DONE(1), "start2");
 	THEN(DONE(2), "");
@@ -422,7 +431,7 @@ static void a_restart_waits_for_fresh_checks(void **)
 	THEN(wish(3, 1), "check1");
 	THEN(DONE(1), "start3");
 	/* Nor is an address that waits for its proof. */
-	begin(ADDRESS SERVICE "service_restart 1\n", 1, 0);
+	begin("ip_wait auto\n" ADDRESS SERVICE "service_restart 1\n", 1, 0);
 	THEN(LOCK(LOCK_HELD), "defer1");
 	THEN(DONE(1), "start2");
 	THEN(DONE(2), "");
@@ -562,6 +571,8 @@ int main(void)
 		cmocka_unit_test(a_wish_waits_for_proof),
 		cmocka_unit_test(on_a_disk_that_cannot_reserve_all_waits_for_the_lost_node),
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
+		cmocka_unit_test(
+			by_default_a_service_waits_for_its_address_and_restarts_three_times),
 		cmocka_unit_test(only_the_first_service_goes_ahead),
 		cmocka_unit_test(a_base_restarts_an_agent_after_its_dependants),
 		cmocka_unit_test(maintenance_does_not_end_a_restart_that_fails),

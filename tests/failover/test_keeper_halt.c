@@ -206,6 +206,21 @@ static void the_ladder_of_a_stop(void **)
 	assert_int_equal(core.run.failure, FAILURE_LOCK);
 }
 
+static void processes_of_a_program_that_needs_proof_are_never_left_behind(void **)
+{
+	for (int needs_proof = 0; needs_proof < 2; needs_proof++) {
+		running(DISK SERVICE, 1);
+		core.needs[2] = needs_proof ? PROVEN_PROCESSES : 0;
+		tell(COPY_HALTED, PROVEN_ALL);
+		DONE(2);
+		DONE(1);
+		while (core.items[0].call)
+			FAILS(0);
+		assert_int_equal(core.asked == ACT_REVOKE, !needs_proof);
+		assert_int_equal(core.run.is_blocked, needs_proof);
+	}
+}
+
 static void a_diskless_package_hurries(void **)
 {
 	running(DISK SCRIPT, 1);
@@ -373,6 +388,7 @@ int main(void)
 		cmocka_unit_test(
 			a_script_keeps_its_time_after_a_lost_lock_only_if_its_disks_are_guarded),
 		cmocka_unit_test(the_ladder_of_a_stop),
+		cmocka_unit_test(processes_of_a_program_that_needs_proof_are_never_left_behind),
 		cmocka_unit_test(a_diskless_package_hurries),
 		cmocka_unit_test(an_agent_that_has_never_worked_blocks_only_by_its_processes),
 		cmocka_unit_test(a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all),

@@ -10,7 +10,7 @@
 static void what_is_ahead_of_its_address_neither_times_out_nor_fails(void **)
 {
 	for (int has_started = 0; has_started < 2; has_started++) {
-		begin(ADDRESS SERVICE, 1, 0);
+		begin("ip_wait auto\n" ADDRESS SERVICE, 1, 0);
 		THEN(LOCK(LOCK_HELD), "defer1");
 		THEN(DONE(1), "start2");
 		THEN(after(3600000), "");

@@ -159,7 +159,7 @@ static void withheld_values_do_not_clash(void **)
 static void placement_is_nothing_to_a_keeper(void **)
 {
 	assert_int_equal(
-		read_as(&p, "p", "vg v") || read_as(&q, "p", "priority 3\nvg v\nip_wait AUTO"), 0);
+		read_as(&p, "p", "vg v") || read_as(&q, "p", "priority 3\nvg v\nip_wait YES"), 0);
 	assert_true(package_runs_same(&p, &q));
 	assert_int_equal(
 		read_as(&q, "p", "node_fail_fast_enabled yes\nhalt_failure_policy block\nvg v"), 0);

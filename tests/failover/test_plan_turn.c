@@ -87,6 +87,41 @@ static void a_base_does_not_cycle_under_a_blocked_dependant(void **)
 	assert_int_equal(report(COPY_RUNNING), TURN_CYCLE);
 }
 
+static void a_node_tries_again_only_when_no_other_is_left(void **)
+{
+	*copy = (struct copy){ .failure = FAILURE_SERVICE, .failures = 1 };
+	*fact = (struct turn_fact){ .may_retry = true };
+	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
+	assert_int_equal(plan.targets[0], B);
+
+	flags->copies[B].failures = 1;
+	fact->may_retry = false;
+	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
+
+	fact->may_retry = true;
+	copy->has_reset = 1;
+	copy->failures = COPY_BARRED;
+	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
+
+	copy->has_reset = 0;
+	assert_int_equal(report(COPY_HALTED), TURN_START);
+}
+
+static void the_pauses_between_tries_grow_to_five_minutes(void **)
+{
+	assert_int_equal(plan_retry_pause_ms(1), 5'000);
+	assert_int_equal(plan_retry_pause_ms(3), 20'000);
+	assert_int_equal(plan_retry_pause_ms(1'000'000), 300'000);
+}
+
+static void the_lost_link_of_an_address_never_fails_fast(void **)
+{
+	package.node_fails_fast = 1;
+	fact->lacks = FAILURE_NETWORK;
+	fact->lacks_only_link = true;
+	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+}
+
 static void the_failure_matrix_holds(void **state)
 {
 	static const struct {
@@ -786,6 +821,9 @@ int main(void)
 		cmocka_unit_test_setup(a_pre_script_whose_stop_fails_may_have_left_something,
 				       begin),
 		cmocka_unit_test_setup(the_failure_matrix_holds, begin),
+		cmocka_unit_test_setup(a_node_tries_again_only_when_no_other_is_left, begin),
+		cmocka_unit_test_setup(the_pauses_between_tries_grow_to_five_minutes, begin),
+		cmocka_unit_test_setup(the_lost_link_of_an_address_never_fails_fast, begin),
 		cmocka_unit_test_setup(what_an_agent_may_have_left_keeps_the_package_down, begin),
 		cmocka_unit_test_setup(leftovers_count_as_a_copy_whatever_becomes_of_the_node,
 				       begin),

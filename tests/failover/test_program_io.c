@@ -49,10 +49,15 @@ static unsigned needs(const char *lines)
 
 static void an_ejection_ends_no_address_and_no_other_mount(void **)
 {
-	assert_int_equal(needs(AGENT "ocf:heartbeat:pgsql"), 0);
+	assert_int_equal(needs(AGENT "ocf:heartbeat:pgsql"), PROVEN_PROCESSES);
+	assert_int_equal(needs("takeover_proof each\n" AGENT "ocf:heartbeat:pgsql"), 0);
 	assert_int_equal(needs(AGENT "ocf:heartbeat:Filesystem\nagent_parameter device /guarded"),
 			 0);
-	assert_int_equal(needs("customer_script /control"), 0);
+	assert_int_equal(needs("customer_script /control"), PROVEN_PROCESSES);
+	assert_int_equal(needs("disks_only yes\ncustomer_script /control"), 0);
+	assert_int_equal(needs("disks_only yes\n" AGENT
+			       "ocf:heartbeat:Filesystem\nagent_parameter device /other"),
+			 PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "ocf:heartbeat:Filesystem\nagent_parameter device /other"),
 			 PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "ocf:heartbeat:IPaddr2"), PROVEN_PROCESSES);

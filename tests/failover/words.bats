@@ -12,7 +12,7 @@ load disks
 db_is_brittle() {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	printf '%s\n' '#!/bin/sh' '[ $1.$(hostname) != stop.a ]' | install /dev/stdin script
-	on a holdfast package add db --node a --node b --set priority=20 --set "external_script=$PWD/script" -- sleep 901
+	on a holdfast package add db --node a --node b --set priority=20 --set service_restart=none --set "external_script=$PWD/script" -- sleep 901
 }
 
 # The start of db is typed, and waits for the file `go`.

@@ -68,6 +68,8 @@ void core_make(int is_guarded)
 					     : PROVEN_PROCESSES;
 }
 
+constexpr uint32_t USUAL_WINDOW_MS = 600'000;
+
 void begin(const char *lines, int is_guarded, unsigned proven)
 {
 	char text[1024];
@@ -76,6 +78,10 @@ void begin(const char *lines, int is_guarded, unsigned proven)
 	snprintf(text, sizeof text, "package_name p\nnode_name *\n%s", lines);
 	if (package_read(&package, "p", text, strlen(text), &err))
 		fail_msg("%s", err.text);
+	for (unsigned r = 0; r < package.resources_count; r++)
+		if (package.resources[r].restart_window_ms == USUAL_WINDOW_MS &&
+		    !strstr(lines, USUAL_RESTARTS))
+			package.resources[r].restarts = 0;
 	now = (mono_t){ 1 };
 	order = (struct keep_order){ .stop_by = MONO_NEVER, .reset_service = "" };
 	core_make(is_guarded);

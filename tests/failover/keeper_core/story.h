@@ -20,6 +20,8 @@
 #define ADDRESS "ip_address 192.0.2.1\n"
 #define SERVICE "service_name s\nservice_cmd /s\n"
 #define SCRIPT "external_script /e\n"
+/* Without this line a resource has only the restarts that its story sets. */
+#define USUAL_RESTARTS "# with the default restarts\n"
 #define AGENT "agent_name a\nagent_type ocf:p:a\n"
 
 /* An event, and what the core does about it. */

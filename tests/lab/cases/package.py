@@ -15,6 +15,7 @@ PACKAGE = """package_name db
 node_name b
 node_name a
 script_log_file /run/log.txt
+disks_only yes
 vg shared-data
 fs_name /dev/shared-data/rows
 fs_directory /srv/db

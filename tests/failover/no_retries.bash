@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# no_retries.bash - for tests in which one crash is to fail a package, and to bar its node for good.
+
+# A filter for the file of a package. It spells out Serviceguard's settings, wherever the file sets none itself.
+no_retries() {
+	awk '
+		function resource_end(kind) {
+			if (kind in open) print kind "_restart none"
+			delete open[kind]
+		}
+		$1 ~ /^(service_name|agent_name|systemd_unit)$/ {
+			kind = $1 == "systemd_unit" ? "unit" : substr($1, 1, index($1, "_") - 1)
+			resource_end(kind)
+			open[kind]
+		}
+		$1 ~ /_restart$/ { delete open[substr($1, 1, index($1, "_") - 1)] }
+		$1 == "failure_window" { has_window = 1 }
+		{ print }
+		END {
+			resource_end("service")
+			resource_end("agent")
+			resource_end("unit")
+			if (!has_window) print "failure_window forever"
+		}'
+}
