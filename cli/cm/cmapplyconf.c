@@ -264,7 +264,8 @@ static int apply(struct admin *admin)
 		return admin->err.rc;
 	if (!files.count)
 		return 0;
-	files_advise(admin, check.path ? &check.draft.conf : NULL);
+	files.next_conf = check.path ? &check.draft.conf : nullptr;
+	files_advise(admin, files.next_conf);
 	if (cm_given.is_preview && check.path && !check.applied.conf.name)
 		return files_check_alone(admin, &check.draft.conf);
 	if (admin_look(admin))

@@ -27,8 +27,9 @@ static int verify(struct admin *admin)
 {
 	if (files_read(admin) || ((check.path || !files.count) && check_run(admin, &check)))
 		return admin->err.rc;
+	files.next_conf = check.path ? &check.draft.conf : nullptr;
 	if (check.path || !check.is_quick)
-		files_advise(admin, check.path ? &check.draft.conf : NULL);
+		files_advise(admin, files.next_conf);
 	if (files.count && check.path && !draft_is_applied()) {
 		if (files_check_alone(admin, &check.draft.conf))
 			return admin->err.rc;

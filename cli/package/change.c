@@ -367,9 +367,10 @@ static void next_find(const json_t *package, char *next, size_t size)
 	size_t i;
 
 	snprintf(next, size,
-		 lacks_network_everywhere(package) ? "check the links, and each monitored_subnet "
-						     "in holdfast package show --file %s"
-						   : "see holdfast package log %s",
+		 lacks_network_everywhere(package)
+			 ? "check the links, and each ip_address and monitored_subnet "
+			   "in holdfast package show --file %s"
+			 : "see holdfast package log %s",
 		 name);
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
 		if (member_is(copy, "state", "lost"))
@@ -515,8 +516,11 @@ static json_t *settled_await(struct admin *admin, const json_t *names, const jso
 		const json_t *busy = busy_find(now, names);
 
 		/* It may have moved between two looks. */
-		if (change_tell(admin, names, last ?: now, now))
+		if (change_tell(admin, names, last ?: now, now)) {
 			calm_at = MONO_NEVER;
+			lingers_left = change_given.lingers ? LINGERS_MOST : 0;
+			restarts = 0;
+		}
 		json_decref(last);
 		last = now;
 		calm_at = busy ? MONO_NEVER

@@ -155,7 +155,7 @@ int change_has_link(const char *node, const char *ip)
 	return is_up;
 }
 
-/* The planner sees only a monitored_subnet. But no address starts without a link. */
+/* The planner learns of a lost link only after a moment, or never with ip_link_failover no. */
 static int links_check(struct admin *admin, const json_t *survey, const json_t *step)
 {
 	const char *name = member_text(step, "package"), *to = member_text(step, "node");

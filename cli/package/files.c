@@ -14,6 +14,7 @@
 #include "cli/package/differences.h"
 #include "cli/package/parameters.h"
 #include "cli/package/probe.h"
+#include "cli/package/takeover.h"
 #include "failover/control_script_wire.h"
 #include "host/clock.h"
 #include "host/file.h"
@@ -277,7 +278,7 @@ static void guards_advise(struct admin *admin, const struct package *package,
 		"a takeover waits for the power of a lost node to be cut, or for its watchdog;";
 
 	FOR_EACH_NODE (n, conf->node_set)
-		if (!conf->nodes[n].has_power)
+		if (!conf->nodes[n].has_power && conf->watchdog_proves == TIME_PROOF_YES)
 			risk = "if its node fails, only time proves its end, which fails for a "
 			       "paused machine; give each node a fence device, or";
 	for (unsigned i = 0; i < package->resources_count; i++) {
@@ -419,9 +420,23 @@ static int agents_check(struct admin *admin)
 	return 0;
 }
 
+/* May each run exactly once, also after its node has died? `conf` nullptr: the one in force. */
+static int takeovers_check(struct admin *admin, const struct cluster_conf *conf)
+{
+	static struct cluster_conf in_force;
+
+	if (!conf && packages_conf_fetch(admin, &in_force))
+		return admin->err.rc;
+	for (size_t i = 0; i < files.count; i++)
+		if (package_instances_check(files.packages[i], &admin->err) ||
+		    takeover_check(admin, conf ?: &in_force, files.packages[i], files.gets_guards))
+			return admin->err.rc;
+	return 0;
+}
+
 int files_check_alone(struct admin *admin, const struct cluster_conf *conf)
 {
-	if (agents_check(admin))
+	if (agents_check(admin) || takeovers_check(admin, conf))
 		return admin->err.rc;
 	admin_say(admin, "note", "note: the nodes validate the packages when those are applied");
 	return packages_check((const struct package *const *)files.packages, files.count, conf,
@@ -500,14 +515,15 @@ static int claims_check(struct admin *admin)
 
 int files_check_disks(struct admin *admin)
 {
-	return batch_submit(admin, &(size_t){ 0 }, 1, NULL) ?: claims_check(admin);
+	return takeovers_check(admin, nullptr) ?: batch_submit(admin, &(size_t){ 0 }, 1, NULL)
+		       ?: claims_check(admin);
 }
 
 int files_check(struct admin *admin)
 {
 	size_t next = 0;
 
-	if (admin_look(admin) ||
+	if (admin_look(admin) || takeovers_check(admin, files.next_conf) ||
 	    (member_is_true(admin->status, "quorate") && batch_submit(admin, &next, 1, NULL)))
 		return admin->err.rc;
 	if (next < files.count)

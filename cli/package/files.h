@@ -16,6 +16,8 @@ extern struct files {
 	unsigned paths_count;
 	int only_new, is_quiet, is_advised;
 	int start_later; /* the cluster has only met to take them */
+	bool gets_guards; /* guarded disks are added for the package after its check */
+	const struct cluster_conf *next_conf; /* comes into force with them; nullptr: none does */
 	struct package *packages[PACKAGES_MAX];
 	size_t count;
 } files;

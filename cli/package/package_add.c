@@ -19,12 +19,14 @@ static struct list {
 	unsigned count;
 } disks, groups, mounts, addresses, agents, units, nodes, settings;
 static const char *user;
-static int replaces;
+static int replaces, is_disks_only;
 
 #define LIST(it) .list = (it).items, .count = &(it).count, .most = PACKAGE_LIST_MAX
 
 const struct option_row package_add_options[] = {
 	{ "disk", 0, "DISK", "a shared disk that only its node may write", LIST(disks) },
+	{ "disks-only", 0, NULL, "it can harm nothing but those disks, or has no state",
+	  .flag = &is_disks_only },
 	{ "vg", 0, "NAME", "a volume group", LIST(groups) },
 	{ "fs", 0, "MOUNT", "a file system: DEVICE:DIRECTORY[:TYPE[:OPTIONS]]", LIST(mounts) },
 	{ "address", 0, "IP", "an address that moves with it; IP/24 gives its subnet",
@@ -33,7 +35,7 @@ const struct option_row package_add_options[] = {
 	{ "unit", 0, "UNIT", "a unit of systemd", LIST(units) },
 	{ "user", 0, "USER", "runs COMMAND", .text = &user },
 	{ "node", 'n', "NODE", "where it may run, the best first; default: all", LIST(nodes) },
-	{ "set", 0, "SETTING", "a line at the end of the file, as in service_restart=3",
+	{ "set", 0, "SETTING", "a line at the end of the file, as in service_restart=5",
 	  LIST(settings) },
 	{ "replace", 0, NULL, "the package may exist", .flag = &replaces },
 	{ .rows = change_options },
@@ -147,6 +149,8 @@ static void command_put(FILE *out, char *const *argv)
 static void package_put(FILE *out, const struct cli *cli)
 {
 	line_put(out, "package_name", cli->args[0]);
+	fputs("#--disks-only\n", out);
+	line_put(out, "disks_only", is_disks_only ? "yes" : nullptr);
 	fputs("#--node\n", out);
 	lines_put(out, "node_name", &nodes);
 	fputs("#--vg\n", out);
@@ -344,15 +348,12 @@ static int add(struct admin *admin)
 	files.only_new = !replaces;
 	/* A preview does not guard the disks that are given. */
 	files.is_advised = cm_given.is_preview && disks.count;
+	files.gets_guards = disks.count > 0;
 	change_given.lingers = 1;
 	if ((is_line ? line_read(admin) : files_read(admin)) || files_await_packaged(admin) ||
 	    (is_line && replaces && losses_refuse(admin, files.packages[0])) ||
 	    files_check(admin) || (disks.count && disks_guard(admin, files.packages[0])))
 		return admin->err.rc;
-	if (addresses.count && !files.packages[0]->subnets_count)
-		admin_say(admin, "note",
-			  "note: to move it when its address loses the link, it needs a "
-			  "monitored_subnet; see holdfast-package.conf(5)");
 	return files_apply(admin);
 }
 
@@ -413,6 +414,10 @@ int package_add_run(struct cli *cli)
 		files.paths[files.paths_count++] = cli->args[0];
 	else if (strstr(cli->args[0], ".conf") || strchr(cli->args[0], '/'))
 		return cli_usage(cli, "name one file, and write all resources into it");
+	if (files.paths_count && is_disks_only)
+		return cli_usage(cli,
+				 "--disks-only does not change a file; write \"disks_only yes\" "
+				 "into it");
 	if (files.paths_count && access(cli->args[0], F_OK) != 0)
 		return cli_usage(
 			cli, "%s is no file; a package of that name needs a resource or a command",

@@ -82,6 +82,9 @@ int survey_is_node(const struct survey *survey, const char *name);
 /* Is this node of a report a member that cannot use its votes? */
 int survey_is_slow(const json_t *node);
 
+/* A package on this node whose takeover needs the node's fence device or watchdog; or nullptr. */
+const char *survey_package_needing_proof(const struct survey *survey, const char *node);
+
 /* Add to the latest row what the packages would do without this node. */
 void survey_packages_lose(struct survey *survey, const char *node);
 

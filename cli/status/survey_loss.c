@@ -7,6 +7,7 @@
  */
 #include "base/forecast.h"
 #include "cli/common/members.h"
+#include "cli/package/takeover.h"
 #include "cli/status/survey.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "quorum/view_wire.h"
@@ -86,15 +87,51 @@ static json_t *proofs_tell(const struct forecast *forecast, char text[TEXT_BYTES
 	return proofs;
 }
 
-static void takeover_look(struct survey *survey, const char *name, struct forecast *forecast,
-			  int has_guards, char text[TEXT_BYTES])
+/* Neither a fence device nor the watchdog would prove that the node has ended. */
+static void unproven_tell(struct survey *survey, const struct cluster_conf *conf, const char *name,
+			  bool proves_data)
+{
+	const char *package = survey_package_needing_proof(survey, name);
+	const bool has_only_packages = member_count(survey->packages, "packages") &&
+				       !conf->guards_count &&
+				       !member_is_true(survey->holders, name);
+	char doubt[TAKEOVER_DOUBT_BYTES], because[TEXT_BYTES] = "";
+
+	if (takeover_time_doubt(conf, survey->reports, doubt))
+		snprintf(because, sizeof because, "; a timeout is no proof, because %s", doubt);
+	if (package)
+		survey_find(survey, SURVEY_UNPROTECTED, "the takeover would wait for an operator",
+			    TAKEOVER_WAYS_OUT,
+			    "nothing could prove that package %s has ended there%s", package,
+			    because);
+	else if (proves_data)
+		survey_find(survey, SURVEY_DEGRADED,
+			    "all else, and its return, would wait for an operator",
+			    "give it a fence device that works, or let a watchdog prove its end; "
+			    "see man holdfast.conf",
+			    "only guarded data could be taken over%s", because);
+	else if (has_only_packages)
+		survey_find(survey, SURVEY_DEGRADED, "its return would wait for an operator",
+			    "give it a fence device that works", "nothing could prove its end%s",
+			    because);
+	else
+		survey_find(survey, SURVEY_UNPROTECTED, "the takeover would wait for an operator",
+			    because[0] ? TAKEOVER_WAYS_OUT
+				       : "mend its fence device, its watchdog or the data disks",
+			    "nothing could prove its end%s", because);
+}
+
+static void takeover_look(struct survey *survey, const struct cluster_conf *conf, const char *name,
+			  struct forecast *forecast, char text[TEXT_BYTES])
 {
 	const struct forecast_proof *by = forecast->proofs;
 	const int has_power = by[FORECAST_POWER].is_possible;
-	const int must_eject = has_guards && survey_must_eject(survey);
+	const int must_eject = conf->guards_count && survey_must_eject(survey);
 	const int proves_data =
 		has_power || by[must_eject ? FORECAST_RESERVATION : FORECAST_WATCHDOG].is_possible;
 	const int proves_rest = has_power || by[FORECAST_WATCHDOG].is_possible;
+	const char *doubt = member_text(
+		json_object_get(json_object_get(survey->reports, name), "watchdog"), "doubt");
 	json_t *proofs;
 
 	if (survey->is_unprivileged) {
@@ -112,24 +149,19 @@ static void takeover_look(struct survey *survey, const char *name, struct foreca
 		    "%s", text);
 	object_put(survey->out, json_array_get(survey->parts, json_array_size(survey->parts) - 1),
 		   "proofs", proofs);
-	if (!proves_data)
+	if (!proves_rest)
+		unproven_tell(survey, conf, name, proves_data);
+	else if (!proves_data)
 		survey_find(survey, SURVEY_UNPROTECTED, "the takeover would wait for an operator",
 			    "mend its fence device, its watchdog or the data disks",
 			    "nothing could prove its end");
-	else if (!proves_rest)
-		survey_find(survey, SURVEY_DEGRADED,
-			    "all else, and its return, would wait for an operator",
-			    "give it a fence device that works, or let a watchdog prove its end; "
-			    "see man "
-			    "holdfast.conf",
-			    "only guarded data could be taken over");
-	else if (!has_power && !must_eject)
+	else if (!has_power && doubt[0])
 		survey_find(survey, SURVEY_ADVICE,
-			    "that fails for a virtual machine that was only paused",
-			    "give it a fence device that works, or guard data disks that can "
-			    "reserve; see man "
-			    "holdfast.conf",
-			    "only time would prove its end");
+			    "a node that was only paused, or whose kernel hung, may resume beside "
+			    "its successor",
+			    "give it a fence device that works; see man holdfast.conf",
+			    "by WATCHDOG_PROOF yes only time would prove its end, but it %s",
+			    doubt);
 }
 
 static int has_slow_member(const json_t *status)
@@ -210,7 +242,7 @@ static void loss_look(struct survey *survey, struct cluster_conf *conf, const js
 		return;
 	}
 	if (forecast.goes_on) {
-		takeover_look(survey, name, &forecast, conf->guards_count > 0, text);
+		takeover_look(survey, conf, name, &forecast, text);
 		survey_packages_lose(survey, name);
 		return;
 	}

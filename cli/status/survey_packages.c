@@ -61,7 +61,7 @@ static void copy_look(struct survey *survey, const json_t *package, const json_t
 
 		snprintf(cause, sizeof cause, "it has failed on %s (%s)", node,
 			 *failure ? failure : "see holdfast explain");
-		tell(survey, package, cause, "it does not return there",
+		tell(survey, package, cause, "it does not return there within its failure_window",
 		     "mend the cause, then: holdfast package start");
 	}
 }
@@ -198,11 +198,10 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 		if (address[0] && !member_has(package, "on", node))
 			standby_link_tell(survey, package, node);
 		else if (address[0])
-			survey_find(
-				survey, SURVEY_DEGRADED, "its clients have lost it",
-				"mend the link, or: holdfast package move; with a "
-				"monitored_subnet it moves by itself to a node that has the link",
-				"its address %s has no link on %s", address, node);
+			survey_find(survey, SURVEY_DEGRADED, "its clients have lost it",
+				    "repair the link; unless its file says ip_link_failover no, it "
+				    "moves by itself to a node that has the link",
+				    "its address %s has no link on %s", address, node);
 		if (!service[0])
 			continue;
 		snprintf(next, sizeof next, "on %s: cmrunserv %s", node, service);
@@ -326,6 +325,22 @@ static void fate_tell(const json_t *fates, const char *key, const char *fate, co
 	else if (member_count(fates, key))
 		survey_clause(text, TEXT_BYTES, "; ", "%s would %s%s",
 			      member_list(fates, key, names, sizeof names), fate, node);
+}
+
+const char *survey_package_needing_proof(const struct survey *survey, const char *node)
+{
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
+		const bool needs_proof = member_is_true(it, "needs_end_proof") ||
+					 (member_is_true(it, "guarded") && !survey->can_eject);
+
+		if (needs_proof && member_has(it, "on", node) && member_count(it, "nodes") > 1 &&
+		    !member_is(it, "type", "multi_node"))
+			return member_text(it, "name");
+	}
+	return nullptr;
 }
 
 void survey_packages_lose(struct survey *survey, const char *node)

@@ -80,7 +80,7 @@ database_add() {
 		nodes on a tests/drill/database.sh create
 		service=(--user postgres -- sh -c "rm -f /run/db/pg/postmaster.pid /run/db/sockets/.s.*; exec $programs/postgres -D /run/db/pg")
 	fi
-	typed a holdfast package add db --disk /dev/shared/db --fs /dev/shared/db:/run/db --address 10.13.1.100 "${service[@]}"
+	typed a holdfast package add db --disks-only --disk /dev/shared/db --fs /dev/shared/db:/run/db --address 10.13.1.100 "${service[@]}"
 }
 
 database_start() {
@@ -147,7 +147,7 @@ cluster_demo() {
 		return
 	fi
 	! chrt --rr 50 true 2>/dev/null || export NODES_PRIORITY=50
-	nodes up 2 --bare --bmc --packages --shared db --owner $$
+	nodes up 2 --bare --machines physical --bmc --packages --shared db --owner $$
 	lock=$(nodes url lock)
 	cluster_form
 	database_start
