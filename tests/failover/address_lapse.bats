@@ -5,6 +5,7 @@
 
 # shellcheck source=tests/failover/addresses.bash
 source "$BATS_TEST_DIRNAME/addresses.bash"
+load no_retries
 
 setup() {
 	nodes_setup
@@ -32,7 +33,7 @@ teardown() { nodes_teardown; }
 
 @test "a start and a check do not count while the address has lapsed" {
 	echo 'exit 1' >start.lapses
-	on a holdfast package add web --node a --address 10.13.1.50 --agent "ocf:$PWD/web" --set agent_monitor_interval=1 --set agent_restart=1
+	add_no_retries a web --node a --address 10.13.1.50 --agent "ocf:$PWD/web" --set agent_monitor_interval=1 --set agent_restart=1
 	echo 'exit 1' >monitor.lapses
 	eventually test ! -e monitor.lapses
 	rm checked
@@ -46,7 +47,7 @@ teardown() { nodes_teardown; }
 	starts_twice() {
 		: >calls
 		echo "$1" >start.lapses
-		on a holdfast package add web --node a --address 10.13.1.50 --agent "ocf:$PWD/web" "${@:2}"
+		add_no_retries a web --node a --address 10.13.1.50 --agent "ocf:$PWD/web" "${@:2}"
 		[ "$(grep -c start calls)" -ge 2 ]
 		on a holdfast package stop web
 		on a holdfast package remove --yes web
@@ -57,10 +58,10 @@ teardown() { nodes_teardown; }
 
 @test "an address that never returns holds up a start for a while, and costs it no time" {
 	on a sh -c 'ip link add x0 up type veth peer x1 && ip link set x1 up && ip address add 10.77.0.1/24 dev x0'
-	on a holdfast package add other --node a --address 10.77.0.50
-	on a holdfast package add base --node a -- sleep 1000
+	add_no_retries a other --node a --address 10.77.0.50
+	add_no_retries a base --node a -- sleep 1000
 	on a holdfast package maintain other
 	on a ip link del x0
-	on a holdfast package add web --node a --set "external_script=$PWD/web" --set run_script_timeout=8 \
+	add_no_retries a web --node a --set "external_script=$PWD/web" --set run_script_timeout=8 \
 		--set dependency_name=base --set 'dependency_condition=base = up'
 }

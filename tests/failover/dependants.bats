@@ -5,6 +5,7 @@
 
 bats_require_minimum_version 1.5.0
 load ../cluster/nodes
+load no_retries
 
 setup() {
 	nodes_setup
@@ -16,7 +17,7 @@ setup() {
 
 teardown() { nodes_teardown; }
 
-add() { on a holdfast package add "$2" --node "$1" "${@:3}"; }
+add() { add_no_retries a "$2" --node "$1" "${@:3}"; }
 has_run_twice() { [ "$(grep -c "a: clusterd: package $1 runs" "$NODES/log")" = 2 ]; }
 
 # chain_add NODE [OPTION OF base...]
@@ -179,7 +180,7 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 }
 
 @test "S12: a new node inherits neither value nor flag of a removed one with its number" {
-	on a holdfast package add app -- sleep 1000
+	add_no_retries a app -- sleep 1000
 	on a cmmodpkg -d -n b app
 	nodes ask b value-set '"name":"promotion:app","value":"100","forever":true' | grep '"ok":true'
 	on b cmhaltnode -f

@@ -374,7 +374,7 @@ load disks
 	uuid=$(on a blkid -c /dev/null -o value -s UUID /dev/shared/db)
 	device_node_make a
 	device_node_make b
-	on a holdfast package add db --node a --node b --fs "UUID=$uuid:/run/db" -- sleep 900
+	on a holdfast package add db --disks-only --node a --node b --fs "UUID=$uuid:/run/db" -- sleep 900
 	nodes away data b
 	on a holdfast package move -t 1 db b || true
 	logged b 'package db starts on b'

@@ -6,6 +6,7 @@
 
 bats_require_minimum_version 1.5.0
 load ../cluster/nodes
+load no_retries
 
 setup() { nodes_setup; }
 teardown() { nodes_teardown; }
@@ -32,7 +33,7 @@ teardown() { nodes_teardown; }
 
 @test "a service under a lock of its own stops while lockd is away, and the next lockd releases that lock" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	on a holdfast package add db --node a -- "$HOLDFAST_BIN/holdfast" lock run job -- sh -c "touch $PWD/got; exec sleep 900"
+	add_no_retries a db --node a -- "$HOLDFAST_BIN/holdfast" lock run job -- sh -c "touch $PWD/got; exec sleep 900"
 	eventually test -e got
 	nodes kill a lockd
 	on a holdfast package stop db
@@ -43,7 +44,7 @@ teardown() { nodes_teardown; }
 
 @test "S11: its stop waits for lockd if that lock has a device" {
 	cluster 2 --packages --shared data --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	on a holdfast package add db --node a -- "$HOLDFAST_BIN/holdfast" lock run data -- sh -c "touch $PWD/got; exec sleep 900"
+	add_no_retries a db --node a -- "$HOLDFAST_BIN/holdfast" lock run data -- sh -c "touch $PWD/got; exec sleep 900"
 	eventually test -e got
 	nodes kill a lockd
 	run ! on a holdfast package stop --timeout 3 db
@@ -53,7 +54,7 @@ teardown() { nodes_teardown; }
 
 # fast_add PACKAGE LOCK COMMAND: a service under that lock, whose failure resets the node.
 fast_add() {
-	on a holdfast package add "$1" --node b --node a --set service_restart=none --set service_fail_fast_enabled=yes \
+	add_no_retries a "$1" --node b --node a --set service_fail_fast_enabled=yes \
 		--set "script_log_file=$PWD/$1.log" -- "$HOLDFAST_BIN/holdfast" lock run --wait 900 "$2" -- sh -c "$3"
 }
 
@@ -84,7 +85,7 @@ fast_add() {
 
 @test "S8: a service that cannot have its lock does not fail fast" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	on a holdfast package add db --node b --node a --set service_restart=none --set service_fail_fast_enabled=yes -- \
+	add_no_retries a db --node b --node a --set service_fail_fast_enabled=yes -- \
 		sh -c "until [ -e $PWD/go ]; do sleep 0.1; done; exec $HOLDFAST_BIN/holdfast lock run job -- sleep 900"
 	eventually on a holdfast lock run job -- true
 	nodes signal TERM b lockd
@@ -112,7 +113,7 @@ fast_add() {
 
 @test "an apply does not wait for a node that has halted meanwhile" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	on a holdfast package add db --node b -- sh -c "trap 'touch $PWD/saving' TERM; until [ -e $PWD/go ]; do sleep 0.1; done"
+	add_no_retries a db --node b -- sh -c "trap 'touch $PWD/saving' TERM; until [ -e $PWD/go ]; do sleep 0.1; done"
 	truncate -s 1M more.disk
 	sed "1a GUARDED_DISK more $PWD/more.disk" "$NODES/cluster.conf" | install -m 600 /dev/stdin new.conf
 	on b cmhaltnode -f 3>&- &
@@ -127,7 +128,7 @@ fast_add() {
 @test "S8: without the lock disk a service under a lock stops, and its next start costs no node" {
 	cluster 2 --packages --lock tgtd --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	# A plain "lock run" waits ten seconds for its release.
-	on a holdfast package add db --node b --set node_fail_fast_enabled=yes --set halt_script_timeout=9 \
+	add_no_retries a db --node b --set node_fail_fast_enabled=yes --set halt_script_timeout=9 \
 		--set "service_ready_cmd=rm $PWD/got" -- \
 		sh -c "[ ! -e $PWD/away ] || set -- --wait 1; exec $HOLDFAST_BIN/holdfast lock run \$* job -- sh -c 'touch $PWD/got; exec sleep 900'"
 	nodes away lock
@@ -141,8 +142,8 @@ fast_add() {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/on ;; stop) [ ! -e /run/on ] ;; monitor) [ -e /run/on ] || exit 7 ;; esac' |
 		install /dev/stdin stuck
-	on a holdfast package add base --node b -- sleep 900
-	on a holdfast package add db --node b --set dependency_name=d --set 'dependency_condition=base = up' \
+	add_no_retries a base --node b -- sleep 900
+	add_no_retries a db --node b --set dependency_name=d --set 'dependency_condition=base = up' \
 		--set agent_halt_timeout=2 --agent "ocf:$PWD/stuck" -- \
 		sh -c "$HOLDFAST_BIN/holdfast lock run job -- true; until [ -e $PWD/go ]; do sleep 0.1; done"
 	touch go

@@ -24,3 +24,14 @@ no_retries() {
 			if (!has_window) print "failure_window forever"
 		}'
 }
+
+# add_no_retries NODE OPTION... [-- COMMAND...]: `holdfast package add` there, with the same settings
+add_no_retries() {
+	local node=$1 options=()
+	while shift && [[ $# -gt 0 && $1 != -- ]]; do options+=("$1"); done
+	local given=${options[*]}
+	[[ $given == *service_restart* || ($# = 0 && $given != *service_name=*) ]] || options+=(--set service_restart=none)
+	[[ $given == *agent_restart* || ($given != *--agent* && $given != *agent_name=*) ]] || options+=(--set agent_restart=none)
+	[[ $given == *failure_window* ]] || options+=(--set failure_window=forever)
+	on "$node" holdfast package add "${options[@]}" "$@"
+}

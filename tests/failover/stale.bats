@@ -8,6 +8,7 @@
 
 bats_require_minimum_version 1.5.0
 load ../cluster/nodes
+load no_retries
 
 setup() { nodes_setup; }
 teardown() { nodes_teardown; }
@@ -56,7 +57,7 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 		monitor) [ -e /run/is-on ] || exit 7 ;;
 		esac
 	EOF
-	on a holdfast package add db --node b --node a --set "script_log_file=$PWD/db.log" --set agent_name=x --set "agent_type=ocf:$PWD/agent" --set agent_after_crash=ignore
+	add_no_retries a db --node b --node a --set "script_log_file=$PWD/db.log" --set agent_name=x --set "agent_type=ocf:$PWD/agent" --set agent_after_crash=ignore
 	disk_fills b
 	on a holdfast package move db a
 	await a '.replicas == ["a", "c"]'
@@ -75,7 +76,7 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 6s'
 	small_disk b
 	members a b
-	on a holdfast package add db --node b --set "script_log_file=$PWD/db.log" -- sleep 901
+	add_no_retries a db --node b --set "script_log_file=$PWD/db.log" -- sleep 901
 	disk_fills b
 	on a holdfast package maintain db
 	on b sh -c 'kill $(pidof sleep)'
@@ -87,10 +88,10 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 
 @test "S1: a member that is cut off acknowledges no stop that it has not made" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 8s'
-	on a holdfast package add db --node a --node b -- sleep 901
+	add_no_retries a db --node a --node b -- sleep 901
 	on a holdfast package stop db
 	on b prlimit --pid "$(<"$NODES/b/run/clusterd.started")" --fsize=0:unlimited
-	on a holdfast package add other -- sleep 902
+	add_no_retries a other -- sleep 902
 	await a '.replicas == ["a"]'
 	nodes cut a b
 	nodes ask a package-start '"name":"db","nodes":["a"],"enable":true'
@@ -103,7 +104,7 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	local file=$NODES/a/state/cluster.conf
 	truncate -s 1M plain
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s' --set "GUARDED_DISK db $PWD/plain"
-	on a holdfast package add db --node a --set auto_run=no -- sleep 901
+	add_no_retries a db --node a --set auto_run=no -- sleep 901
 	# A clusterd that stands still does not put the file back.
 	nodes signal STOP a clusterd
 	mv "$file" kept.conf
@@ -123,7 +124,7 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 30s'
 	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || { touch $PWD/began; until [ -e $PWD/go ]; do sleep 0.1; done; }" |
 		install /dev/stdin slow
-	on a holdfast package add db --node a --set auto_run=no --set node_fail_fast_enabled=yes --address 10.13.1.150 \
+	add_no_retries a db --node a --set auto_run=no --set node_fail_fast_enabled=yes --address 10.13.1.150 \
 		--set run_script_timeout=15 --set "external_pre_script=$PWD/slow" -- sleep 901
 	nodes ask a package-start '"name":"db"'
 	eventually test -e began
@@ -138,7 +139,7 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 30s'
 	printf '%s\n' '#!/bin/sh' 'case $1 in start) cmmodnet -a -i 10.13.1.150 10.13.1.0 ;;' \
 		"stop) touch $PWD/began; until [ -e $PWD/go ]; do sleep 0.1; done ;; esac" | install /dev/stdin script
-	on a holdfast package add db --node a --node b --set "external_script=$PWD/script" -- sleep 901
+	add_no_retries a db --node a --node b --set "external_script=$PWD/script" -- sleep 901
 	nodes ask a package-move '"name":"db"'
 	eventually test -e began
 	nodes signal STOP a clusterd
@@ -153,7 +154,7 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	cluster 3 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 2s'
 	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/up ;; stop) rm -f /run/up ;;' \
 		'monitor) [ -e /run/up ] || exit 7; ip -o address | grep -q 10.13.1.150 ;; esac' | install /dev/stdin agent
-	on a holdfast package add db --node a --address 10.13.1.150 --agent "ocf:$PWD/agent" --set agent_monitor_interval=1
+	add_no_retries a db --node a --address 10.13.1.150 --agent "ocf:$PWD/agent" --set agent_monitor_interval=1
 	sed 's/MEMBER_TIMEOUT .*/MEMBER_TIMEOUT 20s/' "$NODES/cluster.conf" | install -m 600 /dev/stdin new.conf
 	on a cmapplyconf -f -C "$PWD/new.conf"
 	for node in a b c; do await $node '.quorate and .timing.member_ms == 20000'; done
@@ -172,11 +173,11 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 6s'
 	small_disk b
 	members a b
-	on a holdfast package add first --node a -- sleep 902
+	add_no_retries a first --node a -- sleep 902
 	disk_fills b
 	printf '%s\n' '#!/bin/sh' '[ $1$SG_NODE = stopb ] || exit 0' "touch $PWD/began" \
 		"until [ -e $PWD/go ]; do sleep 0.02; done; exit 1" | install /dev/stdin script
-	on a holdfast package add db --node b --node a --set "script_log_file=$PWD/db.log" --set "external_script=$PWD/script" -- sleep 901
+	add_no_retries a db --node b --node a --set "script_log_file=$PWD/db.log" --set "external_script=$PWD/script" -- sleep 901
 	nodes ask a package-move '"name":"db"'
 	eventually test -e began
 	unheard_begin a
@@ -196,7 +197,7 @@ log_sum() { cksum <"$NODES/$1/state/member"; }
 
 @test "a value that a node repeats is written only if another has changed it, also unseen" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
-	on a holdfast package add db --node b -- sleep 901
+	add_no_retries a db --node b -- sleep 901
 	score a a '"1"'
 	# Late events of the start may change the log too.
 	repeat_is_free() { before=$(log_sum a) && score a a '"1"' && [ "$(log_sum a)" = "$before" ]; }
@@ -213,7 +214,7 @@ log_sum() { cksum <"$NODES/$1/state/member"; }
 
 @test "S1: a member that has lost its log acknowledges no value that it has not written" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 8s'
-	on a holdfast package add db --node a -- sleep 901
+	add_no_retries a db --node a -- sleep 901
 	on b cmsetresource -r score 1
 	on b prlimit --pid "$(<"$NODES/b/run/clusterd.started")" --fsize=0:unlimited
 	on b cmmodnode -p
@@ -240,7 +241,7 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 
 @test "a deferred value outlasts an older write that is still on its way" {
 	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
-	on a holdfast package add db --node a -- sleep 901
+	add_no_retries a db --node a -- sleep 901
 	score b b '"0"'
 	nodes signal STOP c clusterd
 	score b b '"1","may_defer":true' | grep deferred
@@ -257,7 +258,7 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 
 @test "a deferred value does not undo a later one of its own node" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
-	on a holdfast package add db --node a -- sleep 901
+	add_no_retries a db --node a -- sleep 901
 	nodes signal STOP a clusterd
 	for value in 1 2; do score b b "\"$value\",\"may_defer\":true" | grep deferred; done
 	score_begin '"3"'
@@ -281,7 +282,7 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 
 @test "a deferred value replaces what its node knew, and one that cannot fit is refused" {
 	cluster 3 --packages --lock none --watchdog 60
-	on a holdfast package add db --node a -- sleep 901
+	add_no_retries a db --node a -- sleep 901
 	score b b '"0","forever":true'
 	nodes signal STOP a clusterd
 	nodes signal STOP c clusterd
@@ -298,7 +299,7 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 
 @test "a repeated value is written while an older write of its node may be on its way" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
-	on a holdfast package add db --node a -- sleep 901
+	add_no_retries a db --node a -- sleep 901
 	score b b '"1"'
 	nodes signal STOP a clusterd
 	score_begin '"2"'
@@ -315,7 +316,7 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 
 @test "a value that is deferred during the write of the one before is kept" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
-	on a holdfast package add db --node a -- sleep 901
+	add_no_retries a db --node a -- sleep 901
 	score b b '"0"'
 	nodes signal STOP a clusterd
 	for value in 1 0; do score b b "\"$value\",\"may_defer\":true" | grep deferred; done
@@ -329,7 +330,7 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 
 @test "a deferred value yields to one that was set back meanwhile, and waits for room" {
 	cluster 3 --packages --lock none --watchdog 10
-	on a holdfast package add db --node a -- sleep 901
+	add_no_retries a db --node a -- sleep 901
 	long=$(printf %0500d 0)
 	set_long() { nodes ask "$1" value-set "\"name\":\"$2\",\"value\":\"$long\"${3:-}" | grep -q '"ok":true'; }
 	score b b '"0","forever":true'
@@ -353,7 +354,7 @@ nothing_is_deferred() { eventually grep -qx '{}' "$NODES/$1"/run/packaged*.value
 
 @test "a value can be repeated while a full disk keeps a dead node in the view" {
 	cluster 3 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
-	on a holdfast package add db --node a -- sleep 901
+	add_no_retries a db --node a -- sleep 901
 	members a b c
 	on b cmsetresource -r score 1
 	on a prlimit --pid "$(<"$NODES/a/run/clusterd.started")" --fsize=0:unlimited

@@ -7,6 +7,7 @@
 
 bats_require_minimum_version 1.5.0
 load ../cluster/nodes
+load no_retries
 
 folder=/var/lib/holdfast/packages
 
@@ -51,7 +52,7 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 
 @test "a pause is no timeout of a script" {
 	program slow '[ $1 = validate ] || { touch $1; until rm go; do sleep 0.1; done; sleep 0.5; }'
-	on a holdfast package add db --node a --set auto_run=no --set node_fail_fast_enabled=yes \
+	add_no_retries a db --node a --set auto_run=no --set node_fail_fast_enabled=yes \
 		--set run_script_timeout=6 --set halt_script_timeout=6 --set "external_script=$PWD/slow"
 	nodes ask a package-start '"name":"db"'
 	pause_at start
@@ -65,7 +66,7 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 @test "nor of a service that saves" {
 	program saver "trap 'touch began; until [ -e go ]; do sleep 0.1; done; sleep 0.5; touch saved; exit' TERM" \
 		'touch ready' 'while :; do sleep 0.1; done'
-	on a holdfast package add db --node a --set service_halt_timeout=6 -- "$PWD/saver"
+	add_no_retries a db --node a --set service_halt_timeout=6 -- "$PWD/saver"
 	eventually test -e ready
 	nodes ask a package-stop '"name":"db"'
 	pause_at began
@@ -76,7 +77,7 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 @test "nor of an agent whose daemon comes after its start" {
 	program agent 'case $1 in start) touch started ;; stop) rm -f started ;;' \
 		'monitor) [ -e started ] && touch looked && [ -e go ] && [ -e again ] || { [ ! -e go ] || touch again; exit 7; } ;; esac'
-	on a holdfast package add db --node a --set auto_run=no --agent "ocf:$PWD/agent" --set agent_monitor_timeout=5
+	add_no_retries a db --node a --set auto_run=no --agent "ocf:$PWD/agent" --set agent_monitor_timeout=5
 	nodes ask a package-start '"name":"db"'
 	pause_at looked
 	logged a 'package db runs on a'
@@ -86,7 +87,7 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 @test "a frozen log is no timeout of a monitor that prints" {
 	folder_mount
 	flag_agent
-	on a holdfast package add db --node a --agent "ocf:$PWD/agent" --set agent_monitor_interval=1 --set agent_monitor_timeout=5
+	add_no_retries a db --node a --agent "ocf:$PWD/agent" --set agent_monitor_interval=1 --set agent_monitor_timeout=5
 	on a fsfreeze --freeze $folder
 	sleep 9
 	: >calls
@@ -99,7 +100,7 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 	folder_mount
 	program saver "trap 'touch began; until [ -e go ]; do sleep 0.1; done; echo saves; sleep 0.5; touch saved; exit' TERM" \
 		'touch ready' 'while :; do sleep 0.1; done'
-	on a holdfast package add db --node a --set service_halt_timeout=6 -- "$PWD/saver"
+	add_no_retries a db --node a --set service_halt_timeout=6 -- "$PWD/saver"
 	eventually test -e ready
 	nodes ask a package-stop '"name":"db"'
 	eventually test -e began
@@ -114,7 +115,7 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 @test "a record on a frozen disk does not block a stop, and the next start has its own" {
 	folder_mount
 	flag_agent
-	on a holdfast package add db --node a --agent "ocf:$PWD/agent" --set agent_after_crash=stop --set "script_log_file=$PWD/db.log"
+	add_no_retries a db --node a --agent "ocf:$PWD/agent" --set agent_after_crash=stop --set "script_log_file=$PWD/db.log"
 	on a fsfreeze --freeze $folder
 	on b holdfast package stop db
 	nodes ask b package-start '"name":"db"'
@@ -128,7 +129,7 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 @test "a start that waits for a frozen disk before it asks its agent does not fail fast" {
 	folder_mount
 	flag_agent
-	on a holdfast package add db --node a --set auto_run=no --set node_fail_fast_enabled=yes --agent "ocf:$PWD/agent" \
+	add_no_retries a db --node a --set auto_run=no --set node_fail_fast_enabled=yes --agent "ocf:$PWD/agent" \
 		--set run_script_timeout=3 --set "script_log_file=$PWD/db.log"
 	on a fsfreeze --freeze $folder
 	run ! on b holdfast package start db
@@ -140,7 +141,7 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 	folder_mount
 	program agent 'case $1 in start) touch /run/up ;; monitor) echo looks; [ -e /run/up ] || exit 7 ;;' \
 		'stop) touch began; until [ -e go ]; do sleep 0.1; done; rm -f /run/up ;; esac'
-	on a holdfast package add db --node a --agent "ocf:$PWD/agent" --set agent_monitor_timeout=5
+	add_no_retries a db --node a --agent "ocf:$PWD/agent" --set agent_monitor_timeout=5
 	nodes ask a package-stop '"name":"db"'
 	eventually test -e began
 	on a fsfreeze --freeze $folder
@@ -153,8 +154,8 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 
 @test "a pause does not count against successor_halt_timeout" {
 	program saver "trap 'touch began; until [ -e go ]; do sleep 0.1; done; sleep 1; exit' TERM" 'touch ready' 'while :; do sleep 0.1; done'
-	on a holdfast package add base --node a --set successor_halt_timeout=6 -- sleep 901
-	on a holdfast package add app --node a --set dependency_name=d --set 'dependency_condition=base = up' -- "$PWD/saver"
+	add_no_retries a base --node a --set successor_halt_timeout=6 -- sleep 901
+	add_no_retries a app --node a --set dependency_name=d --set 'dependency_condition=base = up' -- "$PWD/saver"
 	eventually test -e ready
 	nodes ask a package-stop '"name":"base","with_dependants":true'
 	pause_at began
@@ -165,7 +166,7 @@ is_unharmed() { ! grep -E 'resets itself|has failed|did not stop in order' "$NOD
 subnet_is() { nodes ask a package-here '"name":"db"' | jq -e ".subnets[0].status == \"$1\""; }
 
 @test "nor does it make a short loss of a subnet last" {
-	on a holdfast package add db --node a --node b --set node_fail_fast_enabled=yes --set monitored_subnet=10.13.2.0 -- sleep 901
+	add_no_retries a db --node a --node b --set node_fail_fast_enabled=yes --set monitored_subnet=10.13.2.0 -- sleep 901
 	eventually subnet_is up
 	nodes unplug a 2
 	eventually subnet_is down
@@ -179,7 +180,7 @@ subnet_is() { nodes ask a package-here '"name":"db"' | jq -e ".subnets[0].status
 }
 
 @test "a subnet that is down for all resets no node, though the standby was paused" {
-	on a holdfast package add db --node a --node b --set node_fail_fast_enabled=yes --set monitored_subnet=10.13.2.0 -- sleep 901
+	add_no_retries a db --node a --node b --set node_fail_fast_enabled=yes --set monitored_subnet=10.13.2.0 -- sleep 901
 	eventually subnet_is up
 	nodes pause b
 	nodes unplug a 2
