@@ -31,17 +31,35 @@ static void lock_disk_check(struct doctor *doctor)
 }
 
 /* A guard talks to the paths of a multipath device, so one of those is examined. */
-static void data_disk_check(struct doctor *doctor)
+static int data_disk_open(const char *url, uint32_t timeout_ms, struct pr_client **client,
+			  struct err *err)
 {
 	const struct pr_client_options options = {
 		.disk = { .nexus = (uint8_t)(NEXUS_DOCTOR + getpid() % NEXUS_DOCTOR_COUNT),
-			  .open_timeout_ms = doctor_request_ms(doctor),
+			  .open_timeout_ms = timeout_ms,
 			  .read_only = 1 },
 		.takes_any_path = 1,
 	};
+
+	return pr_client_open(url, &options, client, err);
+}
+
+bool doctor_cannot_reserve(const char *url)
+{
+	struct pr_client *client;
+	struct err ignored;
+	const int rc = data_disk_open(url, SESSION_TIMEOUT_MS, &client, &ignored);
+
+	if (rc == 0)
+		pr_client_close(client);
+	return rc == RC_UNSUPPORTED;
+}
+
+static void data_disk_check(struct doctor *doctor)
+{
 	struct pr_client *client;
 	struct err err;
-	const int rc = pr_client_open(doctor->at_hand->url, &options, &client, &err);
+	const int rc = data_disk_open(doctor->at_hand->url, doctor_request_ms(doctor), &client, &err);
 
 	if (rc == 0) {
 		doctor_flaws(doctor, pr_client_facts(client));

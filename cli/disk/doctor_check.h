@@ -15,4 +15,7 @@ enum disk_use : unsigned { DISK_USE_LOCK, DISK_USE_DATA, DISK_USE_ANY };
 /* Returns a new array of findings, each as `holdfast disk doctor --json` prints it. */
 [[nodiscard]] json_t *doctor_check(const char *url, enum disk_use use);
 
+/* Does this data disk say that it takes no reservations? */
+[[nodiscard]] bool doctor_cannot_reserve(const char *url);
+
 #endif

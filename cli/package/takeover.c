@@ -4,7 +4,7 @@
  */
 #include "cli/package/takeover.h"
 
-#include "cli/cluster/draft.h"
+#include "cli/disk/doctor_check.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "host/machine.h"
 
@@ -66,11 +66,9 @@ static const char *unfenced_node(const struct cluster_conf *conf, const struct p
 /* The first guarded disk of the package that takes no reservations; nullptr: none. */
 static const char *unreserving_disk(const struct cluster_conf *conf, const struct package *package)
 {
-	struct err ignored;
-
 	for (unsigned g = 0; g < conf->guards_count; g++)
 		if (strcmp(conf->guards[g].lock, package->name) == 0 &&
-		    draft_guard_cannot_reserve(conf->guards[g].url, &ignored))
+		    doctor_cannot_reserve(conf->guards[g].url))
 			return conf->guards[g].url;
 	return nullptr;
 }
