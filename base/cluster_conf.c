@@ -478,7 +478,7 @@ static const struct row rows[] = {
 	{ "FENCE_TIMEOUT", set_seconds, OF_WHOLE(fence_ms), .least = 1, .most = 86400,
 	  .defaults = { 120000, 120000 } },
 	{ "CLOCK_DRIFT_PPM", set_number, OF_WHOLE(drift_ppm), .most = TIMING_DRIFT_PPM_MAX,
-	  .defaults = { 1000, 1000 } },
+	  .defaults = { TIMING_DRIFT_PPM_DEFAULT, TIMING_DRIFT_PPM_DEFAULT } },
 	{ "NO_QUORUM_POLICY", set_choice, OF_WHOLE(policy), CHOICES("stop", "freeze", "suicide") },
 	{ "POWER_ON_AFTER_FENCE", set_choice, OF_WHOLE(powers_on), CHOICES("no", "yes"),
 	  .defaults = { 1, 1 } },

@@ -109,6 +109,7 @@
 #include <stdint.h>
 
 enum {
+	TIMING_SLEW_PPM = 83334, /* of one clock against real time */
 	TIMING_DRIFT_PPM_DEFAULT = 183000,
 	TIMING_DRIFT_PPM_MAX =
 		250000, /* the kernel lets a clock be slewed by a tenth, either way */

@@ -206,6 +206,7 @@ struct keeper_core {
 	unsigned needs[KEEP_ITEMS]; /* enum proven */
 	int is_guarded;
 	uint32_t io_drain_ms; /* IO_DRAIN_TIME */
+	uint32_t drift_ppm;   /* CLOCK_DRIFT_PPM */
 	mono_t io_ended_at;   /* the former copy has issued no write since; 0: not known yet */
 	struct keep_run run;
 	struct keep_item items[KEEP_ITEMS];

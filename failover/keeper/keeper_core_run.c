@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "base/timing_peer.h"
 #include "failover/keeper/keeper_core_parts.h"
 #include "failover/package_names_wire.h"
 
@@ -219,7 +220,8 @@ static int has_open_disk(const struct keeper_core *core)
 static int awaits_late_writes(struct keeper_core *core)
 {
 	if (!has_open_disk(core) ||
-	    keep_is_due(core, mono_add_ms(core->io_ended_at, core->io_drain_ms)))
+	    keep_is_due(core, mono_add_ms(core->io_ended_at,
+					  timing_stretch_ms(core->io_drain_ms, core->drift_ppm))))
 		return 0;
 	keep_word(core->doing, "waits for late writes to its disks (IO_DRAIN_TIME)");
 	return 1;

@@ -591,6 +591,7 @@ static int memory_begin(struct err *err)
 	keeper->group = memory.group;
 	core->is_guarded = storage_guards(keeper) != 0;
 	core->io_drain_ms = keeper->conf->drain_ms;
+	core->drift_ppm = keeper->conf->drift_ppm;
 	core->needs[0] = program_needs(keeper, NULL);
 	for (unsigned i = 1; i <= core->count; i++) {
 		const struct resource *resource = &keeper->package->resources[i - 1];

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/timing_peer.h"
 #include "host/clock.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
@@ -158,8 +159,9 @@ static int lock_eject(struct fence_ctx *ctx, const char *lock, const struct lun_
 				  err.text);
 	/* Another holder may have ejected the node only a moment ago. */
 	if (strcmp(member_text(answer, "state"), "ejected") != 0)
-		lun->drained_at[node - lun->conf.nodes] = mono_add_ms(clock_now(),
-								      fence_opt_ms(ctx, "drain"));
+		lun->drained_at[node - lun->conf.nodes] = mono_add_ms(
+			clock_now(),
+			timing_stretch_ms(fence_opt_ms(ctx, "drain"), TIMING_SLEW_PPM));
 	json_decref(answer);
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/timing_peer.h"
 #include "host/clock.h"
 
 /* ---- what this node has registered ---- */
@@ -241,7 +242,8 @@ static int off_judge(struct fence_ctx *ctx, const struct lun_node *node)
 	for (size_t i = 0; i < lun->units_count; i++)
 		drains += lun->units[i].outcome == LUN_OK && lun->units[i].needs_drain;
 	if (drains && drain_ms > 0) {
-		lun->drained_at[node - lun->conf.nodes] = mono_add_ms(clock_now(), drain_ms);
+		lun->drained_at[node - lun->conf.nodes] = mono_add_ms(
+			clock_now(), timing_stretch_ms(drain_ms, TIMING_SLEW_PPM));
 		fence_warn(ctx,
 			   "%s is out of %d of %zu units, but not by a PREEMPT AND ABORT that "
 			   "ended its commands; waiting %lld.%lld s for those on their way",

@@ -25,7 +25,7 @@ static const struct lockd_options defaults = {
 	.member_timeout_ms = LOCKD_MEMBER_TIMEOUT_MS,
 	.lease_ms = LOCKD_LEASE_MS,
 	.drain_ms = LOCKD_DRAIN_MS,
-	.drift_ppm = LOCKD_DRIFT_PPM,
+	.drift_ppm = TIMING_DRIFT_PPM_DEFAULT,
 	.watchdog = 1,
 	.priority = LOCKD_PRIORITY,
 };

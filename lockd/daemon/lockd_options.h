@@ -25,7 +25,6 @@ enum {
 	LOCKD_MEMBER_TIMEOUT_MS = 5000,
 	LOCKD_LEASE_MS = 10000,
 	LOCKD_DRAIN_MS = 2000,
-	LOCKD_DRIFT_PPM = 1000,
 	LOCKD_GUARDS_MAX = 16, /* data disks, of all locks together */
 	LOCKD_PRIORITY = 50,   /* below watchdogd's */
 };

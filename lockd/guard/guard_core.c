@@ -8,6 +8,8 @@
 
 #include <assert.h>
 
+#include "base/timing_peer.h"
+
 #include "base/timing.h"
 
 static void act(struct guard_out *out, struct guard_action action)
@@ -179,9 +181,10 @@ uint32_t guard_core_drain_ms(const struct guard_config *config, const struct gua
 static void drain_note(struct guard_core *core, struct guard_disk *disk,
 		       const struct guard_sight *sight)
 {
-	const uint32_t drain_ms = disk->proof == GUARD_PROOF_DRAINED
-					  ? guard_core_drain_ms(&core->config, sight)
-					  : 0;
+	const uint32_t real_ms = disk->proof == GUARD_PROOF_DRAINED
+					 ? guard_core_drain_ms(&core->config, sight)
+					 : 0;
+	const uint32_t drain_ms = (uint32_t)timing_stretch_ms(real_ms, core->config.drift_ppm);
 
 	if (drain_ms > core->drain_ms) {
 		core->answer_by = mono_add_ms(core->answer_by, drain_ms - core->drain_ms);

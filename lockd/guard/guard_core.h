@@ -78,9 +78,10 @@ enum {
 struct guard_config {
 	unsigned disks;	      /* 1..GUARD_DISKS_MAX */
 	uint32_t interval_ms; /* between two looks, and before what failed is tried again */
-	uint32_t calm_ms;  /* between two looks at a held disk that was in order; 0: interval_ms */
-	uint32_t drain_ms; /* how long a write may land after its key was ejected */
-	bool has_drain;	   /* the admin has set drain_ms; else see guard_core_drain_ms() */
+	uint32_t calm_ms;   /* between two looks at a held disk that was in order; 0: interval_ms */
+	uint32_t drain_ms;  /* how long a write may land after its key was ejected */
+	uint32_t drift_ppm; /* each drain is stretched by it (timing_peer.h) */
+	bool has_drain;	    /* the admin has set drain_ms; else see guard_core_drain_ms() */
 	uint32_t patience_ms; /* for a take beside its drain, and for a release */
 	int keeps_reserved;   /* a release never opens a disk */
 };
@@ -218,7 +219,7 @@ struct guard_core {
 	struct guard_memory memory;
 	enum guard_stage stage;
 	mono_t now;
-	mono_t answer_by; /* of the take or the release; MONO_NEVER: no answer is owed */
+	mono_t answer_by;  /* of the take or the release; MONO_NEVER: no answer is owed */
 	uint32_t drain_ms; /* the longest drain of this take; answer_by includes it */
 	int is_unsettled, is_package, is_handed;
 	uint16_t former;

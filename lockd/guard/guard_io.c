@@ -403,6 +403,7 @@ int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *
 	struct guard_config config = { .interval_ms = options->interval_ms,
 				       .calm_ms = options->cluster ? LOCKD_CALM_MS : 0,
 				       .drain_ms = options->drain_ms,
+				       .drift_ppm = options->drift_ppm,
 				       .keeps_reserved = options->cluster != 0,
 				       .patience_ms = PATIENCE_TIMEOUTS * options->io_timeout_ms };
 	struct guard_memory memory;

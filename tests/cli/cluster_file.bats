@@ -30,7 +30,7 @@ create() {
 		grep -qw "$name" "$root/docs/man/holdfast.conf.5" || { echo "$name" && false; }
 	done < <(sed -n 's/^\t{ "\([A-Z_]*\)",.*/\1/p' "$root/base/cluster_conf.c")
 	[ "$(cmcheckconf -kj -C two-nodes-fenced.conf | jq -r 'select(.kind == "chain") | .method, .least_ms' | xargs)" = \
-		"reservation 2000 power 2501 watchdog 14513 lifetime 3854" ]
+		"reservation 2000 power 2592 watchdog 16788 lifetime 4555" ]
 }
 
 @test "no cluster is made with a guarded disk and no lock disk" {

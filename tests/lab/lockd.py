@@ -14,7 +14,7 @@ import record
 from lab import CaseFailed
 
 SOCKET = "/run/holdfast/lockd.sock"
-LEASE_MS, DRAIN_MS, DRIFT_PPM = 4000, 1000, 1000
+LEASE_MS, DRAIN_MS, DRIFT_PPM = 4000, 1000, 183000
 OPTIONS = (f"--watchdog-proof --lease {LEASE_MS} --member-timeout 2000 --io-timeout 500 --drain {DRAIN_MS} "
            "--priority 0")
 # timing.h's g: the grain of a watchdog with whole seconds.
