@@ -314,11 +314,14 @@ static int partitions_update(const struct disk_view *disk, struct err *err)
 	if (!table_read(disk, known, table) || memcmp(known, table, sizeof table) == 0)
 		return 0;
 	/* udev's rule runs kpartx, with this system's names, unless multipath.conf forbids it. */
-	if (disk->is_multipath)
-		tool_run((const char *[]){ "udevadm", "trigger", "--settle", "--action=change",
-					   disk->node, nullptr });
-	else
+	if (disk->is_multipath) {
+		tool_run((const char *[]){ "udevadm", "trigger", "--action=change", disk->node,
+					   nullptr });
+		/* Also for the event of a new partition, which makes its name. */
+		tool_run((const char *[]){ "udevadm", "settle", nullptr });
+	} else {
 		kernel_partitions_update(disk->fd, known, table);
+	}
 	known_read(disk, known);
 	return partitions_check(disk, known, table, err);
 }

@@ -11,7 +11,7 @@ import multipath
 from lab import case
 
 RULES = "/lib/udev/rules.d/"
-KPARTX = ["/sbin/kpartx", "/lib/udev/kpartx_id", RULES + "56-dm-*", RULES + "60-kpartx*"]
+KPARTX = ["/sbin/multipath", "/sbin/kpartx", "/lib/udev/kpartx_id", RULES + "56-dm-*", RULES + "60-kpartx*"]
 # The handler for ALUA fails the second path of scsi_debug.
 MULTIPATH_CONF = multipath.MULTIPATH_CONF + 'devices {\n device {\n vendor Linux\n product scsi_debug\n hardware_handler "0"\n }\n}\n'
 GIB = 1 << 21  # in sectors
