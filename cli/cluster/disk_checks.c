@@ -71,15 +71,10 @@ static int disk_check(struct admin *admin, unsigned node, const char *url, enum 
 
 /* The callers report a path that this machine lacks. lockd can await the writes to any tgtd that it
  * reaches by iscsi://, so such a disk is not worth a login. */
-static void data_disk_advise(struct admin *admin, unsigned node, const char *url)
+void disk_checks_advise(struct admin *admin, unsigned node, const char *url)
 {
 	if (!iscsi_url_is(url) && (node != admin->self || access(url, F_OK) == 0))
 		disk_check(admin, node, url, DISK_USE_DATA);
-}
-
-void disk_checks_advise(struct admin *admin, const char *url)
-{
-	data_disk_advise(admin, admin->self, url);
 }
 
 static bool has_lock_disk(const struct cluster_conf *conf, unsigned node, const char *url)
@@ -109,6 +104,6 @@ int disk_checks_run(struct admin *admin, unsigned node, const struct cluster_con
 	}
 	for (unsigned g = 0; g < next->guards_count; g++)
 		if (!has_data_disk(now, next->guards[g].url))
-			data_disk_advise(admin, node, next->guards[g].url);
+			disk_checks_advise(admin, node, next->guards[g].url);
 	return 0;
 }

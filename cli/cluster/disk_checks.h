@@ -16,7 +16,7 @@
 [[nodiscard]] int disk_checks_run(struct admin *admin, unsigned node,
 				  const struct cluster_conf *next, const struct cluster_conf *now);
 
-/* Warn of the flaws of one disk that is to be guarded, as this machine sees it. */
-void disk_checks_advise(struct admin *admin, const char *url);
+/* Warn of the flaws of one disk that is to be guarded, as that node sees it. */
+void disk_checks_advise(struct admin *admin, unsigned node, const char *url);
 
 #endif

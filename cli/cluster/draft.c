@@ -85,7 +85,10 @@ int draft_guard_examine(struct admin *admin, const char *url)
 {
 	if (draft_guard_find(admin, url))
 		return admin->err.rc;
-	disk_checks_advise(admin, url);
+	disk_checks_advise(admin, admin->self, url);
+	FOR_EACH_NODE (n, admin_listed(admin, "members"))
+		if (n != admin->self)
+			disk_checks_advise(admin, n, url);
 	return 0;
 }
 
