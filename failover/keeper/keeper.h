@@ -97,6 +97,7 @@ struct launch {
 	const char *user;
 	int is_quiet;	   /* its output is thrown away */
 	int is_quoted;	   /* its last words go into the error */
+	bool is_for_root;  /* only root sees that error, so no secret in it is masked */
 	mode_t mask;	   /* its umask; 0: that of the keeper */
 	uint32_t limit_ms; /* launch_run() kills it then; 0: never */
 	/* A service: it outlives the caller, and first writes itself into this file of this package. */

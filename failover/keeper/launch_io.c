@@ -277,7 +277,8 @@ static void last_words(const struct launch *launch, int log, off_t from, char *w
 	const char *line, *best = "";
 
 	memcpy(masked, text, sizeof text);
-	secrets_mask(masked, text, got > 0 ? (size_t)got : 0, launch);
+	if (!launch->is_for_root)
+		secrets_mask(masked, text, got > 0 ? (size_t)got : 0, launch);
 	/* The first line may begin in the middle of a secret. */
 	if (tail > from)
 		strsep(&rest, "\n");

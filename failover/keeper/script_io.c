@@ -72,7 +72,8 @@ static int script_run(const struct keeper *keeper, const struct resource *resour
 	const char *const by_bash[] = { "/bin/bash", "--posix", path, verb, NULL };
 	struct launch launch = { .argv = customer,
 				 .name = path,
-				 .is_quoted = strcmp(verb, "validate") == 0 };
+				 .is_quoted = strcmp(verb, "validate") == 0,
+				 .is_for_root = true };
 
 	if (trust_check(path, is_customer ? TRUST_SCRIPT : TRUST_PROGRAM, err))
 		return RC_UNSUPPORTED;
