@@ -327,17 +327,22 @@ static void fate_tell(const json_t *fates, const char *key, const char *fate, co
 			      member_list(fates, key, names, sizeof names), fate, node);
 }
 
+/* Does its takeover need the fence device or the watchdog of the lost node? */
+static bool needs_proof(const struct survey *survey, const json_t *package)
+{
+	return !member_is(package, "type", "multi_node") &&
+	       (member_is_true(package, "needs_end_proof") ||
+		(member_is_true(package, "guarded") && !survey->can_eject));
+}
+
 const char *survey_package_needing_proof(const struct survey *survey, const char *node)
 {
 	const json_t *it;
 	size_t i;
 
 	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
-		const bool needs_proof = member_is_true(it, "needs_end_proof") ||
-					 (member_is_true(it, "guarded") && !survey->can_eject);
-
-		if (needs_proof && member_has(it, "on", node) && member_count(it, "nodes") > 1 &&
-		    !member_is(it, "type", "multi_node"))
+		if (needs_proof(survey, it) && member_has(it, "on", node) &&
+		    member_count(it, "nodes") > 1)
 			return member_text(it, "name");
 	}
 	return nullptr;
@@ -347,6 +352,8 @@ void survey_packages_lose(struct survey *survey, const char *node)
 {
 	json_t *row = json_array_get(survey->parts, json_array_size(survey->parts) - 1), *plan,
 	       *starts, *it;
+	const bool lacks_proof = member_is(row, "state", "data only") ||
+				 member_is(row, "state", "waits");
 	char text[TEXT_BYTES] = "", stranded[TEXT_BYTES] = "";
 	const char *target;
 	struct err err;
@@ -371,12 +378,15 @@ void survey_packages_lose(struct survey *survey, const char *node)
 		if (script_fails_start(json_object_get(copy, "script")) ||
 		    member_has(package, "unlinked", to))
 			survey_clause(text, sizeof text, "; ", "%s would fail on %s", name, to);
+		else if (lacks_proof && needs_proof(survey, package))
+			member_add(plan, "waiting", name);
 		else
 			member_add(starts, to, name);
 	}
 	json_object_foreach (starts, target, it) {
 		fate_tell(starts, target, "go to ", target, text);
 	}
+	fate_tell(plan, "waiting", "wait for an operator", "", text);
 	fate_tell(plan, "stranded", "run nowhere", "", text);
 	survey_clause(text, sizeof text, "; ", "%s", member_text(row, "detail"));
 	object_put_text(survey->out, row, "detail", text);
