@@ -129,7 +129,7 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 @test "a node that cannot call the coordinator is shown" {
 	member=5s two --packages
 	nodes form
-	on a holdfast package add p --node b -- sleep 1079
+	on a holdfast package add p --node b --set service_restart=none -- sleep 1079
 	nodes is a '.coordinator == "a"'
 	for lan in 1 2; do on b ip route add "10.13.$lan.1" via "10.13.$lan.99" table 9; done
 	on b ip rule add ipproto tcp dport 290 table 9

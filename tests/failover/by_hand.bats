@@ -72,7 +72,7 @@ load disks
 	: >end
 	eventually on a holdfast package break-glass --preview db
 	run -0 on a holdfast package break-glass -y db </dev/null
-	[[ $output == *'Waiting 0.5 s for the last writes'* ]]
+	[[ $output == *'Waiting 0.6 s for the last writes'* ]]
 	run ! on a cmdeleteconf --local -t
 	[[ $output == *'still runs package db'* ]]
 }

@@ -126,7 +126,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 }
 
 @test "one line adds a package; it is previewed, moved, explained and removed" {
-	local add=(add one --address 10.13.2.77/24 --set service_restart=2)
+	local add=(add one --address 10.13.2.77/24 --set service_restart=2 --set ip_link_failover=no)
 	# shellcheck disable=SC2016
 	local command=(-- sh -c 'echo "<$1>"; exec sleep 3600' - "it's \$HOME")
 	says 0 'Would start one on a' package "${add[@]}" --preview "${command[@]}"

@@ -333,7 +333,7 @@ move_is_misled() {
 	eventually says_other_disks b
 	eventually move_is_misled
 	runs_on a
-	story_is 'a starts,a starts'
+	run ! grep '^b' story
 	on a holdfast package stop db
 	on b holdfast lock break db
 	on b holdfast package start db -n b

@@ -29,8 +29,9 @@ setup_file() {
 	unit back 'ExecStartPre=/bin/sh -c "while [ -e /run/slow ]; do : >/run/waits; sleep 0.1; done"'
 	unit front
 	printf '%s\n' '[Service]' 'ExecStart=/bin/sleep 901' >"$NODES/a/units/handed.service"
+	# The sandbox of clusterd has a /proc of its own, in which the host's processor shows.
 	on a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$(nodes url lock)" --guard db=/dev/shared/db \
-		--token-file "$PWD/token" &
+		--watchdog-proof --token-file "$PWD/token" &
 	eventually test -s token
 	on b holdfast cluster join 10.13.1.1 --token-file "$PWD/token"
 	wait $!
