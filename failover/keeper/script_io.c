@@ -73,7 +73,9 @@ static int script_run(const struct keeper *keeper, const struct resource *resour
 	struct launch launch = { .argv = customer,
 				 .name = path,
 				 .is_quoted = strcmp(verb, "validate") == 0,
-				 .is_for_root = true };
+				 /* The role MONITOR may have a control script validated. */
+				 .is_for_root = resource !=
+						package_control_script(keeper->package) };
 
 	if (trust_check(path, is_customer ? TRUST_SCRIPT : TRUST_PROGRAM, err))
 		return RC_UNSUPPORTED;

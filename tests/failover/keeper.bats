@@ -298,7 +298,7 @@ few_inodes() {
 }
 
 @test "in maintenance nothing fails, and afterwards all runs again" {
-	text "${SLEEPER[@]}" | ask start running maintained=1
+	text "${SLEEPER[@]}" | no_retries | ask start running maintained=1
 	await 'running*'
 	inside kill "$(eventually pid_of '/bin/sleep 1001')"
 	await 'running none none alive down/0 '
@@ -352,7 +352,7 @@ few_inodes() {
 }
 
 @test "what has died while it was detached is found" {
-	text "${SLEEPER[@]}" | ask start detached
+	text "${SLEEPER[@]}" | no_retries | ask start detached
 	await 'detached*ended*'
 	ask kill
 	eventually is_gone '/bin/sleep 1001'
