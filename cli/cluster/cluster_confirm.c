@@ -22,7 +22,8 @@ static int confirm(struct admin *admin)
 				  name);
 	/* The word is about the view that the operator saw, however long he takes. */
 	epoch = member_number(admin->status, "epoch");
-	is_back = (node & admin_listed(admin, "members")) != 0;
+	is_back = (node & admin_listed(admin, "members")) ||
+		  member_is_true(admin_node(admin, nodes_after(node, 0)), "rejoining");
 	if ((is_back ? absent_vouch_reboot(admin, name)
 		     : absent_vouch(admin, nodes_after(node, 0))) ||
 	    admin_ask(admin, 0, "confirm", json_pack("{s:s, s:I}", "node", name, "epoch", epoch),

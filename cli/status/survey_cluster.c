@@ -149,6 +149,12 @@ static void lost_look(struct survey *survey, const json_t *node)
 			    "it is back after a crash%s", why);
 		return;
 	}
+	if (member_is_true(node, "rejoining") && !ends_by_itself) {
+		survey_find(survey, SURVEY_UNPROTECTED, "it cannot join, and so cannot take over",
+			    "if its earlier boot has ended: holdfast cluster confirm FIRST_NAME",
+			    "it is back, but nothing proves the end of its earlier boot%s", why);
+		return;
+	}
 	survey_find(survey, ends_by_itself ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
 		    ends_by_itself ? "these are taken over once their end is proven"
 				   : "these are not taken over until fencing works, or you act",

@@ -157,6 +157,15 @@ static const char *peer_state(const struct clusterd *daemon, unsigned node, int 
 	return is_heard ? "joining" : "down";
 }
 
+/* Does a new incarnation of this lost node, which has taken on no service, ask to be admitted? */
+static bool is_rejoining(const struct clusterd *daemon, unsigned node, bool is_heard)
+{
+	const struct report *report = &daemon->node.views.reports[node];
+
+	return is_heard && nodes_have(daemon->view->lost & ~daemon->view->members, node) &&
+	       report->state == NODE_JOINING && !report->follows;
+}
+
 static json_t *node_json(const struct clusterd *daemon, unsigned node, int is_heard)
 {
 	const struct cluster_node *conf = &daemon->conf->nodes[node];
@@ -187,6 +196,8 @@ static json_t *node_json(const struct clusterd *daemon, unsigned node, int is_he
 	    mono_diff_ms(daemon->node.channels[node].first_heard_at, clock_now()) <
 		    daemon->conf->member_ms)
 		json_object_set_new(status, "just_met", json_true());
+	if (is_rejoining(daemon, node, is_heard))
+		json_object_set_new(status, "rejoining", json_true());
 	proof_status(daemon, node, status);
 	return status;
 }

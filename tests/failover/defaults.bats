@@ -54,6 +54,19 @@ job_write() { printf '%s\n' 'trap "" TERM' "while :; do echo \$SG_NODE >>$PWD/ac
 	package_is b job '.state == "lost"'
 }
 
+@test "a virtual machine that has booted again is confirmed while it runs, and then joins" {
+	cluster 2 --machines virtual
+	nodes power off a
+	await b '.lost == ["a"]'
+	nodes power on a
+	await b '.nodes[0].rejoining'
+	run -4 on b holdfast status
+	[[ $output == *'if its earlier boot has ended: holdfast cluster confirm a'* ]]
+	run -1 on b holdfast cluster confirm a </dev/null
+	on b holdfast cluster confirm a <<<a
+	members a b
+}
+
 @test "S5: time is no proof with softdog" {
 	cluster 2 --packages --machines softdog
 	run ! add job -- sleep 900
