@@ -363,7 +363,10 @@ int device_rescan(const char *path, struct err *err)
 		return 0;
 	disk.is_multipath = multipath_read(disk.node, &disk.map);
 	rc = size_update(&disk, err);
-	rc = partitions_update(&disk, err) ?: rc;
+	const int partitions_rc = partitions_update(&disk, err);
+
+	if (partitions_rc)
+		rc = partitions_rc;
 	close(disk.fd);
 	return rc;
 }

@@ -154,7 +154,7 @@ static bool client_holds_lease(const struct watch_core_client *client)
 /* A healthy client renews from a moment after T by T + age_ms. */
 static void client_age_note(struct watch_core_client *client, const struct watch_event *event)
 {
-	const mono_t since = event->since_ns ? (mono_t){ event->since_ns } : event->now;
+	const mono_t since = { event->since_ns ? event->since_ns : event->now.ns };
 	const uint32_t decayed_ms = client->age_ms - client->age_ms / AGE_DECAY;
 
 	if (!mono_before(client->since, since))

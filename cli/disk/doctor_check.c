@@ -59,7 +59,8 @@ static void data_disk_check(struct doctor *doctor)
 {
 	struct pr_client *client;
 	struct err err;
-	const int rc = data_disk_open(doctor->at_hand->url, doctor_request_ms(doctor), &client, &err);
+	const int rc = data_disk_open(doctor->at_hand->url, doctor_request_ms(doctor), &client,
+				      &err);
 
 	if (rc == 0) {
 		doctor_flaws(doctor, pr_client_facts(client));

@@ -15,7 +15,7 @@ extern struct files {
 	const char *paths[PACKAGES_MAX], *list_path; /* as given */
 	unsigned paths_count;
 	int only_new, is_quiet, is_advised;
-	int start_later; /* the cluster has only met to take them */
+	int start_later;  /* the cluster has only met to take them */
 	bool gets_guards; /* guarded disks are added for the package after its check */
 	const struct cluster_conf *next_conf; /* comes into force with them; nullptr: none does */
 	struct package *packages[PACKAGES_MAX];

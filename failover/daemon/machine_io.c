@@ -122,8 +122,8 @@ static bool retry_is_due(unsigned p, struct local *local)
 		       packaged.world.packages[p]->retries;
 
 	FOR_EACH_NAMED_NODE (n)
-		is_down = is_down && (copy_state_of(p, n) == COPY_HALTED ||
-				      copy_state_of(p, n) == COPY_LOST);
+		is_down = is_down &&
+			  (copy_state_of(p, n) == COPY_HALTED || copy_state_of(p, n) == COPY_LOST);
 	if (!is_down)
 		local->down_since = (mono_t){};
 	else if (!local->down_since.ns)

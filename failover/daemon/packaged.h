@@ -136,9 +136,9 @@ struct local {
 	struct keeper_order order;
 	struct keeper_report report, told;
 	mono_t failed_at, revive_at;
-	mono_t down_since; /* it has failed here, and runs nowhere; 0: that is not so */
+	mono_t down_since;	  /* it has failed here, and runs nowhere; 0: that is not so */
 	unsigned failures_in_row; /* each within PACKAGE_FAILURE_WINDOW_MS of the one before */
-	mono_t overdue_at; /* by awake_now() */
+	mono_t overdue_at;	  /* by awake_now() */
 	mono_t unread_since,
 		read_at; /* of its order or report, and the next try; 0: both were read */
 	mono_t missed_since, halting_since; /* of disk_loss_io.c, by awake_now(); 0: not begun */

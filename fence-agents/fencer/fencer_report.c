@@ -243,7 +243,10 @@ static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *
 	}
 	if (fclose(out) != 0)
 		return RC_INTERNAL;
-	next = quirk_advice(device, &r) ?: next;
+	const char *advice = quirk_advice(device, &r);
+
+	if (advice)
+		next = advice;
 	leg->next = r.why == FENCER_WHY_AGENT && words->next && next == words->next
 			    ? advice_in_file(conf, target, device, r.rc, next)
 			    : strdup(next);

@@ -54,9 +54,9 @@ struct lockd_options {
 	const char *run_dir;
 	const char *key_file; /* NULL: the default, which may be missing */
 	uint32_t interval_ms, io_timeout_ms, member_timeout_ms, lease_ms, drain_ms, drift_ppm;
-	bool has_drain;	   /* the admin has set drain_ms, so it holds for every disk */
-	unsigned expiry;   /* enum lockd_expiry */
-	unsigned watchdog; /* 0: --watchdog off */
+	bool has_drain;	     /* the admin has set drain_ms, so it holds for every disk */
+	unsigned expiry;     /* enum lockd_expiry */
+	unsigned watchdog;   /* 0: --watchdog off */
 	int trusts_watchdog; /* --watchdog-proof */
 	unsigned nexus;
 	int trusts_ids;	     /* a data disk needs no key to prove which it is */

@@ -345,7 +345,7 @@ packages() {
 	agent one LVM-activate $'vgname new\nagent_parameter lvname one'
 	for command in cmcheckconf 'cmapplyconf -f'; do
 		$command -P db -P lvm -P fs -P nfs -P mount -P share -P old -P one >said 2>&1
-		[ "$(grep -o 'only time proves.*GUARDED_DISK [a-z]*' said | awk '{print $NF}' | xargs)" = 'lvm fs mount old one' ]
+		[ "$(grep -o 'gets no reservations.*GUARDED_DISK [a-z]*' said | awk '{print $NF}' | xargs)" = 'lvm fs mount old one' ]
 	done
 	[[ $(holdfast package add --preview fs 2>&1) == *'package fs gets no reservations'* ]]
 }

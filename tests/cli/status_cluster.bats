@@ -60,7 +60,7 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 }
 
 @test "what if a node died: who goes on, by which proof, and when" {
-	canned .
+	canned '.watchdog.doubt = "is a virtual machine"'
 	says OK 'IF IT DIED NOW' 'a takeover b would go on (half of the votes, and the arbiter)' $'\n watchdog proves all in ' 'only time would prove'
 	[ "$(holdfast status | sed -n '/^IF IT DIED NOW/,/^$/p' | wc -L)" -le 100 ]
 	holdfast status --json | jq -e '.parts[-1].proofs[0] | .least_ms > 13000 and .most_ms > .least_ms'
