@@ -56,6 +56,8 @@ is_whole() {
 	local node
 	for node in a b; do
 		nodes is $node '.quorate and .replicas == ["a", "b"] and .lost == [] and .arbiters[0].state == "up"' || return
+		# Else a cut that has just healed may yet cost a node.
+		nodes is $node 'all(.nodes[].channels[]; .name == "disk" or .state == "up")' || return
 		# Else its reset is still to come.
 		nodes on $node holdfast watchdog status >/dev/null || return
 	done
