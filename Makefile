@@ -603,14 +603,11 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -m 644 cli/common/completion.zsh $(STAGE)$(DATADIR)/zsh/site-functions/_holdfast
 	$(Q)$(INSTALL) -m 644 cli/common/completion.fish $(STAGE)$(DATADIR)/fish/vendor_completions.d/holdfast.fish
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast LICENSES/*.txt README.md
-	$(Q)sed -Ei -e 's|\]\((examples[^)]*)\)|](../../holdfast/\1)|g' \
-		-e 's;\[[^]]*\]\(([^)]*\.h|CONTRIBUTING\.md)\);`\1` in the source;g' $(STAGE)$(DATADIR)/doc/holdfast/README.md
-	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/docs docs/*.md docs/*.svg
-	$(Q)sed -Ei -e 's|\]\(\.\./(examples/README\.md)|](../../../holdfast/\1|g' \
-		-e 's|\[([^]]*)\]\(\.\./([^.][^)]*)\)|\1 (`\2` in the source)|g' $(STAGE)$(DATADIR)/doc/holdfast/docs/*.md
+	$(Q)$(foreach f,$(wildcard docs/*.md docs/*/*.md docs/*/*.svg),$(INSTALL) -m 644 $f $(STAGE)$(DATADIR)/doc/holdfast/$f &&) :
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/examples docs/examples/*.conf examples/*.conf
 	$(Q)for file in examples/README.md examples/*/*; do \
 		$(INSTALL) -m $$([ -x $$file ] && echo 755 || echo 644) $$file $(STAGE)$(DATADIR)/holdfast/$$file || exit; done
+	$(Q)docs/relink_pages.sh $(STAGE)$(DATADIR)
 
 # The packages are made of what is built, beside a copy of debian/: the source tree stays clean.
 DEB := $(abspath $(B))/deb
@@ -634,8 +631,8 @@ run-compile_commands.json:
 			-e 's|(.*) -c -o [^ ]+ ([^ ]+)$$|{"directory":"$(CURDIR)","file":"\2","command":"\1 -c \2"}|p' | \
 		sed -e '1s/^/[/' -e '$$!s/$$/,/' -e '$$s/$$/]/' >$(@:run-%=%)
 
-# The picture of docs/design.md.
-PICTURE := docs/parts.svg
+# The picture of docs/internals/design.md.
+PICTURE := docs/internals/parts.svg
 picture:
 	@echo '$(PARTS)' | docs/draw_parts.py >$(PICTURE)
 
@@ -658,14 +655,14 @@ help:
 	@echo '  make format                 clang-format on every C file'
 	@echo '  make compile_commands.json  for editors'
 	@echo '  make manuals                the options of each command, from its rows into docs/man'
-	@echo '  make picture                the parts and what they use, for docs/design.md'
+	@echo '  make picture                the parts and what they use, for docs/internals/design.md'
 	@echo 'Before it goes in (.ci/run does all of it):'
 	@echo '  make check                  unit tests, command line and agent suites, layering'
 	@echo '  make check SAN=1            unit tests and some suites under ASan and UBSan, in build-san'
-	@echo '  make sim [RUNS=N] [SEED=N]  simulated clusters through ten faulty minutes each (docs/simulator.md)'
+	@echo '  make sim [RUNS=N] [SEED=N]  simulated clusters through ten faulty minutes each (docs/internals/simulator.md)'
 	@echo '  make mutants [M=NAME]       harmful changes to the code, each of which a named test must catch'
 	@echo '  make lint                   clang-format, clang-tidy, cppcheck, shellcheck'
-	@echo '  make lab                    cases on real kernels in qemu (docs/lab.md); LAB=PATTERN chooses some'
+	@echo '  make lab                    cases on real kernels in qemu (docs/internals/lab.md); LAB=PATTERN chooses some'
 	@echo '  make deb-check              the packages in a bare Debian: install, upgrade, remove, purge; lintian'
 	@echo '  make drill                  PostgreSQL in a package, through N (50) random failures: is any row lost?'
 	@echo '  make lock-drill             PostgreSQL under lockd alone, through N (200) kills, stops and cuts'

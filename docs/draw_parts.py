@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# draw_parts.py - draws the picture of docs/design.md; `make picture` runs it.
+# draw_parts.py - draws the picture of docs/internals/design.md; `make picture` runs it.
 #
 # stdin has the parts, each ended by a semicolon: KIND|NAME|FOLDERS|NAMES OF THE LIBRARIES IT USES. Tests are
 # left out, and so are arrows that others imply. Every part stands above all that it uses; within a row, parts

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# watchdog.sh - watchdogd measured on real kernels in the lab (docs/lab.md).
+# watchdog.sh - watchdogd measured on real kernels in the lab (docs/internals/lab.md).
 #
 #	1. from the last renewal of a client to the reset, RUNS (20) times in each of four ways, beside
 #	   the bound that the client was promised. It counts from before the renewal is sent, minus the

@@ -118,7 +118,7 @@ check_agent() {
 		share/man/man8/fence_ipmi.8 share/man/man8/fence_testing.8 \
 		share/man/man8/holdfast.8 share/bash-completion/completions/holdfast \
 		share/zsh/site-functions/_holdfast share/fish/vendor_completions.d/holdfast.fish \
-		share/doc/holdfast/{GPL-2.0-or-later.txt,README.md,docs/packages.md}; do
+		share/doc/holdfast/{GPL-2.0-or-later.txt,README.md,docs/guide/limits.md,docs/internals/parts.svg}; do
 		[ -s "$prefix/$file" ] || { echo "not there: $file"; false; }
 	done
 	while IFS=: read -r file link; do

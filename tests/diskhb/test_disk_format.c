@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * test_disk_format.c - the records of a shared disk: golden bytes, round trips, what is refused and
- * why, and whether docs/format-disk.md tells the truth. Run from the root of the repository.
+ * why, and whether docs/internals/format-disk.md is true. Run from the root of the repository.
  *
  * LINK: quorum diskhb base
  */
@@ -605,7 +605,7 @@ static int row_read(const char *line, struct row *row)
 
 static int document_read(void **)
 {
-	FILE *file = fopen("docs/format-disk.md", "r");
+	FILE *file = fopen("docs/internals/format-disk.md", "r");
 	char line[512], heading[64] = "";
 	size_t size = 0;
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """lockd on real kernels: pills, its own death, a disk that hangs or goes, locks.
 
-What is computed: docs/lab.md, "Bounds of lockd".
+What is computed: docs/internals/lab.md, "Bounds of lockd".
 """
 
 import json

@@ -311,7 +311,7 @@ def abort_registrant(lab):
     at_proof, after = aborted(lab, holder_is_victim=False)
     late = sum(b - a for a, b in zip(at_proof, after))
     # A fault of LIO, which ends and awaits the commands of a victim only where that holds the
-    # reservation. When it is gone, docs/lab.md and whoever drains for its sake can forget it.
+    # reservation. When it is gone, docs/internals/lab.md and whoever drains for its sake can forget it.
     lab.check(late > 0, f"LIO's abort was none: {late} writes landed after its answer")
 
 

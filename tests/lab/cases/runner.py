@@ -11,7 +11,7 @@ import signal
 from lab import case
 
 RUN = pathlib.Path(__file__).parent.parent / "run"
-MANUAL = RUN.parent.parent.parent / "docs" / "lab.md"
+MANUAL = RUN.parent.parent.parent / "docs" / "internals" / "lab.md"
 
 
 def run_cases(lab, name, text, within=100):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The lab: real Debian kernels in qemu, for what a test on the host cannot show.
 
-This text is the whole interface that a case sees; docs/lab.md has the picture and the limits.
+This text is the whole interface that a case sees; docs/internals/lab.md has the limits.
 
 A case
     from lab import case
