@@ -109,7 +109,8 @@ static int journal_open(const char *path, struct stat *st, struct err *err)
 
 /* ---- writing ---- */
 
-static int journal_rotate(const char *path, int *fd, struct stat *st, struct err *err)
+static int journal_rotate(const char *path, int *fd, struct stat *st,
+			  int (*rescue)(const char *, const char *, struct err *), struct err *err)
 {
 	char older[PATH_MAX];
 	int fresh;
@@ -118,6 +119,8 @@ static int journal_rotate(const char *path, int *fd, struct stat *st, struct err
 		errno = ENAMETOOLONG;
 		return journal_failed(path, "rotate", err);
 	}
+	if (rescue && rescue(path, older, err))
+		return err->rc;
 	if (rename(path, older) != 0)
 		return journal_failed(path, "rotate", err);
 	/* The old file stays locked until the new one is ours, so that two cannot rotate at once. */
@@ -160,6 +163,13 @@ static int journal_write(int fd, const struct stat *st, const char *text, size_t
 int journal_append(const char *path, const char *lines, size_t bytes, size_t max_bytes,
 		   struct err *err)
 {
+	return journal_append_rescuing(path, lines, bytes, max_bytes, nullptr, err);
+}
+
+int journal_append_rescuing(const char *path, const char *lines, size_t bytes, size_t max_bytes,
+			    int (*rescue)(const char *path, const char *older, struct err *err),
+			    struct err *err)
+{
 	struct stat st = { 0 };
 	char *text;
 	int torn, rc = 0, fd;
@@ -169,7 +179,7 @@ int journal_append(const char *path, const char *lines, size_t bytes, size_t max
 	if (fd < 0)
 		return err->rc;
 	if (S_ISREG(st.st_mode) && st.st_size > 0 && (size_t)st.st_size + bytes > max_bytes &&
-	    journal_rotate(path, &fd, &st, err) != 0) {
+	    journal_rotate(path, &fd, &st, rescue, err) != 0) {
 		close(fd);
 		return err->rc;
 	}

@@ -21,6 +21,12 @@
 int journal_append(const char *path, const char *lines, size_t bytes, size_t max_bytes,
 		   struct err *err);
 
+/* The same. Before a rotation replaces PATH.1, `rescue` gets that file's name, and may copy lines
+ * from it; other writers wait meanwhile. If `rescue` fails, nothing is rotated or appended. */
+int journal_append_rescuing(const char *path, const char *lines, size_t bytes, size_t max_bytes,
+			    int (*rescue)(const char *path, const char *older, struct err *err),
+			    struct err *err);
+
 /* Call cb for every line of PATH.1 and then of PATH, until it returns non-zero. A line has no
  * newline, ends with NUL, and may contain other NULs. Lines longer than line_max come with a NULL
  * text. A file that is not there is empty. */

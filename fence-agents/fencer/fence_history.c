@@ -6,11 +6,13 @@
 #include "fence-agents/fencer/fence_history.h"
 
 #include <jansson.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "host/journal.h"
+#include "host/json.h"
 
 enum {
 	FILE_BYTES_MAX = 4 << 20, /* some ten thousand records, twice with PATH.1 */
@@ -24,6 +26,54 @@ static const char *const kind_words[] = {
 	[FENCE_HISTORY_TARGET] = "target",
 	[FENCE_HISTORY_DEVICE] = "device",
 };
+
+/* Is it the record of a test that switched nothing? */
+static bool is_test(const json_t *object)
+{
+	return member_is(object, "operation", "test");
+}
+
+/* ---- the archive ---- */
+
+static int archive_name(const char *path, char archive[PATH_MAX], struct err *err)
+{
+	if (snprintf(archive, PATH_MAX, "%s.archive", path) < PATH_MAX)
+		return 0;
+	return err_set(err, RC_CONFIG, "choose a shorter FENCE_HISTORY", "%s: the name is too long",
+		       path);
+}
+
+static int archive_line_copy(void *out, const char *line, size_t bytes)
+{
+	json_t *object = line ? json_loadb(line, bytes, 0, nullptr) : nullptr;
+
+	if (json_is_object(object) && !is_test(object))
+		fprintf(out, "%s\n", line);
+	json_decref(object);
+	return 0;
+}
+
+/* A rotation is about to delete `older`: append its real operations to the archive. */
+static int archive_fill(const char *path, const char *older, struct err *err)
+{
+	char archive[PATH_MAX], *text = nullptr;
+	size_t bytes = 0;
+	FILE *out;
+	int rc;
+
+	if (archive_name(path, archive, err))
+		return err->rc;
+	out = open_memstream(&text, &bytes);
+	if (!out)
+		return err_set(err, RC_INTERNAL, nullptr, "out of memory");
+	rc = journal_read(older, LINE_BYTES_MAX, archive_line_copy, out, err);
+	if (fclose(out) != 0)
+		rc = err_set(err, RC_INTERNAL, nullptr, "out of memory");
+	if (rc == 0 && bytes > 0)
+		rc = journal_append(archive, text, bytes, FILE_BYTES_MAX, err);
+	free(text);
+	return rc;
+}
 
 /* ---- writing ---- */
 
@@ -84,7 +134,7 @@ int fence_history_text(const struct fence_history_record *records, size_t count,
 
 int fence_history_append_text(const char *path, const char *text, size_t bytes, struct err *err)
 {
-	return journal_append(path, text, bytes, FILE_BYTES_MAX, err);
+	return journal_append_rescuing(path, text, bytes, FILE_BYTES_MAX, archive_fill, err);
 }
 
 int fence_history_append(const char *path, const struct fence_history_record *records, size_t count,
@@ -106,6 +156,7 @@ struct reader {
 	int (*cb)(void *arg, const struct fence_history_record *record);
 	void *arg;
 	size_t skipped;
+	bool has_stopped;
 };
 
 static int text_get(const json_t *object, const char *key, const char **text)
@@ -176,17 +227,16 @@ static int line_read(void *arg, const char *line, size_t bytes)
 	struct reader *reader = arg;
 	struct fence_history_record record;
 	json_t *object;
-	int stop = 0;
 
 	if (bytes == 0)
 		return 0;
 	object = line ? json_loadb(line, bytes, JSON_REJECT_DUPLICATES, NULL) : NULL;
 	if (json_is_object(object) && fence_history_parse(object, &record))
-		stop = reader->cb(reader->arg, &record);
+		reader->has_stopped = reader->cb(reader->arg, &record) != 0;
 	else
 		reader->skipped++;
 	json_decref(object);
-	return stop;
+	return reader->has_stopped;
 }
 
 int fence_history_read(const char *path,
@@ -194,8 +244,13 @@ int fence_history_read(const char *path,
 		       size_t *skipped, struct err *err)
 {
 	struct reader reader = { .cb = cb, .arg = arg };
-	int rc = journal_read(path, LINE_BYTES_MAX, line_read, &reader, err);
+	char archive[PATH_MAX];
+	int rc = archive_name(path, archive, err);
 
+	if (rc == 0)
+		rc = journal_read(archive, LINE_BYTES_MAX, line_read, &reader, err);
+	if (rc == 0 && !reader.has_stopped)
+		rc = journal_read(path, LINE_BYTES_MAX, line_read, &reader, err);
 	if (skipped)
 		*skipped = reader.skipped;
 	return rc;
@@ -207,6 +262,33 @@ struct digest {
 	json_t *latest; /* by what makes records alike; jansson keeps the order of insertion */
 	unsigned targets;
 };
+
+/* Make room: drop the oldest test, and a real operation only if there is no test. */
+static void digest_shrink(struct digest *digest)
+{
+	const char *victim = json_object_iter_key(json_object_iter(digest->latest)), *key;
+	const json_t *record;
+
+	json_object_foreach (digest->latest, key, record) {
+		if (is_test(record)) {
+			victim = key;
+			break;
+		}
+	}
+	json_object_del(digest->latest, victim);
+}
+
+static size_t digest_bytes(const struct digest *digest)
+{
+	size_t bytes = 1; /* one bracket; each record brings a comma, or the other bracket */
+	const json_t *record;
+	const char *key;
+
+	json_object_foreach (digest->latest, key, record) {
+		bytes += json_dumpb(record, nullptr, 0, JSON_COMPACT) + 1;
+	}
+	return bytes;
+}
 
 static int digest_note(void *arg, const struct fence_history_record *r)
 {
@@ -223,8 +305,7 @@ static int digest_note(void *arg, const struct fence_history_record *r)
 	json_object_del(digest->latest, key);
 	json_object_set_new_nocheck(digest->latest, key, record_object(r));
 	if (json_object_size(digest->latest) > DIGEST_MAX)
-		json_object_del(digest->latest,
-				json_object_iter_key(json_object_iter(digest->latest)));
+		digest_shrink(digest);
 	return 0;
 }
 
@@ -235,11 +316,11 @@ int fence_history_digest(const char *path, size_t max_bytes, json_t *records, st
 	const char *key;
 	json_t *record;
 
+	while (json_object_size(digest.latest) && digest_bytes(&digest) > max_bytes)
+		digest_shrink(&digest);
 	json_object_foreach (digest.latest, key, record) {
 		json_array_append(records, record);
 	}
 	json_decref(digest.latest);
-	while (json_array_size(records) && json_dumpb(records, NULL, 0, JSON_COMPACT) > max_bytes)
-		json_array_remove(records, 0);
 	return rc;
 }

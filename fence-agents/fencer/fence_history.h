@@ -9,6 +9,10 @@
  * damages nothing but itself. Several writers are kept apart by flock. Mode 0600, folder 0700 made when
  * missing. The time in a record is wall-clock, for humans; only the warning about old tests depends
  * on it.
+ *
+ * Tests that switch nothing may run daily, and must not push real operations out. So a rotation
+ * first copies all other records of PATH.1 to PATH.archive, which has the same form and is
+ * rotated in the same way. A crash between the two steps repeats records, and loses none.
  */
 #ifndef HOLDFAST_FENCE_HISTORY_H
 #define HOLDFAST_FENCE_HISTORY_H
@@ -58,15 +62,15 @@ int fence_history_append_text(const char *path, const char *text, size_t bytes, 
 int fence_history_append(const char *path, const struct fence_history_record *records, size_t count,
 			 struct err *err);
 
-/* Read oldest first, PATH.1 then PATH; cb returns non-zero to stop. *skipped counts lines
+/* Read oldest first: the archive, PATH.1, PATH; cb returns non-zero to stop. *skipped counts lines
  * that could not be read (torn, garbage). A missing file is an empty history. */
 int fence_history_read(const char *path,
 		       int (*cb)(void *arg, const struct fence_history_record *record), void *arg,
 		       size_t *skipped, struct err *err);
 
 /* What other nodes need of a history. Appends to the array, oldest first: of each device the latest record of
- * each operation and outcome, and the latest target records that are no mere tests. The oldest go if the array
- * would have more than max_bytes as text. */
+ * each operation and outcome, and the latest target records that are no mere tests. If the array would have
+ * more than max_bytes as text, the oldest tests go first, then the oldest of the rest. */
 int fence_history_digest(const char *path, size_t max_bytes, json_t *records, struct err *err);
 
 /* One of those as a record, whose strings point into the object. Returns 0 if it is none. */

@@ -230,6 +230,59 @@ static void disk_full_in_the_middle(void **)
 	assert_string_equal(read_all(0).last, "three");
 }
 
+/* One real fencing, then so many tests of other devices. */
+static void fence_then_test(unsigned batches, unsigned size)
+{
+	struct fence_history_record *tests = calloc(size, sizeof *tests);
+	static char message[1000];
+	struct err err = { 0 };
+
+	memset(message, 'x', sizeof message - 1);
+	for (unsigned i = 0; i < size; i++) {
+		tests[i] = record("tested");
+		tests[i].operation = "test";
+		tests[i].message = message;
+		snprintf(tests[i].identity, sizeof tests[i].identity, "device %u", i);
+	}
+	assert_int_equal(append("fenced"), 0);
+	for (unsigned i = 0; i < batches; i++)
+		assert_int_equal(fence_history_append(path, tests, size, &err), 0);
+	free(tests);
+}
+
+static int count_fenced(void *count, const struct fence_history_record *r)
+{
+	*(unsigned *)count += strcmp(r->target, "fenced") == 0;
+	return 0;
+}
+
+static void tests_do_not_rotate_a_fencing_away(void **)
+{
+	struct err err = { 0 };
+	unsigned fenced = 0;
+	struct seen seen;
+
+	fence_then_test(4, 1700); /* each batch fills more than half a file */
+	seen = read_all(0);
+	assert_int_equal(seen.count, 1 + 2 * 1700);
+	assert_string_equal(seen.first, "fenced");
+	assert_int_equal(fence_history_read(path, count_fenced, &fenced, nullptr, &err), 0);
+	assert_int_equal(fenced, 1);
+}
+
+static void tests_do_not_push_a_fencing_out_of_the_digest(void **)
+{
+	json_t *records = json_array();
+	struct err err = { 0 };
+
+	fence_then_test(1, 300);
+	assert_int_equal(fence_history_digest(path, 10000, records, &err), 0);
+	assert_in_range(json_dumpb(records, nullptr, 0, JSON_COMPACT), 8000, 10000);
+	assert_string_equal(
+		json_string_value(json_object_get(json_array_get(records, 0), "target")), "fenced");
+	json_decref(records);
+}
+
 static void rotation_keeps_one_older_file(void **)
 {
 	struct err err = { 0 };
@@ -432,6 +485,8 @@ int main(void)
 		HISTORY_TEST(full_disk_is_reported),
 		HISTORY_TEST(disk_full_in_the_middle),
 		HISTORY_TEST(rotation_keeps_one_older_file),
+		HISTORY_TEST(tests_do_not_rotate_a_fencing_away),
+		HISTORY_TEST(tests_do_not_push_a_fencing_out_of_the_digest),
 		HISTORY_TEST(older_file_is_read_first),
 		HISTORY_TEST(writers_do_not_mix),
 		HISTORY_TEST(writers_rotate_in_turn),
