@@ -4,6 +4,7 @@
  */
 #include "cli/common/date.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,30 +64,46 @@ static int duration_read(const char *text, int64_t *seconds)
 	return 0;
 }
 
-/* A moment in local time, or as the JSON of the history has it. 0 when the text is none. */
-static int moment_read(const char *text, time_t now, int64_t *moment_s)
+/* Parse a time as Holdfast prints it: local, or UTC with a final Z. Fractions of a second are
+ * dropped. A time without a date is the latest such time that is not in the future. */
+static bool moment_read(const char *text, time_t now, int64_t *moment_s)
 {
-	static const char *const forms[] = { "%Y-%m-%dT%H:%M:%SZ", "%Y-%m-%d %H:%M:%S",
-					     "%Y-%m-%dT%H:%M:%S",  "%Y-%m-%d %H:%M",
-					     "%Y-%m-%d",	   "%H:%M" };
+	static const struct {
+		const char *format;
+		bool has_date, has_seconds;
+	} forms[] = {
+		{ "%Y-%m-%dT%H:%M:%S", true, true }, { "%Y-%m-%d %H:%M:%S", true, true },
+		{ "%Y-%m-%d %H:%M", true, false },   { "%Y-%m-%d", true, false },
+		{ "%H:%M:%S", false, true },	     { "%H:%M", false, false },
+	};
 
 	for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
-		struct tm tm = { 0 };
+		struct tm tm = {}, day_before;
 		const char *end;
 
-		/* A time alone is one of today. */
-		if (strcmp(forms[i], "%H:%M") == 0) {
+		if (!forms[i].has_date)
 			localtime_r(&now, &tm);
-			tm.tm_sec = 0;
+		tm.tm_sec = 0;
+		end = strptime(text, forms[i].format, &tm);
+		if (!end)
+			continue;
+		if (forms[i].has_seconds && end[0] == '.' && isdigit((unsigned char)end[1]))
+			end += 1 + strspn(end + 1, "0123456789");
+		if (forms[i].has_date && strcmp(end, "Z") == 0) {
+			*moment_s = timegm(&tm);
+			return true;
 		}
-		end = strptime(text, forms[i], &tm);
-		if (!end || *end)
+		if (*end)
 			continue;
 		tm.tm_isdst = -1;
-		*moment_s = (int64_t)(i == 0 ? timegm(&tm) : mktime(&tm));
-		return 1;
+		day_before = tm;
+		day_before.tm_mday--;
+		*moment_s = mktime(&tm);
+		if (!forms[i].has_date && *moment_s > now)
+			*moment_s = mktime(&day_before);
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 int date_since(const char *text, int64_t *since_s, struct err *err)
@@ -100,7 +117,7 @@ int date_since(const char *text, int64_t *since_s, struct err *err)
 	if (!duration_read(text, &seconds))
 		return err_set(err, RC_CONFIG, NULL,
 			       "--since %s: expected a duration (30m, 12h, 7d) or a time "
-			       "(2026-05-02, \"2026-05-02 10:30\", 10:30)",
+			       "(2026-05-02, \"2026-05-02 10:30\", 10:30, 10:30:15.250)",
 			       text);
 	*since_s = (int64_t)now - seconds;
 	return 0;

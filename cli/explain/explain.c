@@ -18,18 +18,16 @@ static struct {
 
 const struct option_row explain_options[] = {
 	{ "since", 0, "WHEN",
-	  "from then on: 12h, 7d, 2026-05-02, 10:30; else the last day of events",
+	  "start at 12h, 7d, 2026-05-02 or 10:30:15 (default: the last day of events)",
 	  .text = &given.since },
-	{ "all", 'a', NULL, "every event of every node, with nothing merged", .flag = &given.all },
-	{ "html", 0, NULL, "a page with a timeline, for a browser", .flag = &given.html },
+	{ "all", 'a', NULL, "show every event of every node, without merging", .flag = &given.all },
+	{ "html", 0, NULL, "print an HTML page with a timeline", .flag = &given.html },
 	{ .rows = options_output },
 	{ 0 },
 };
 
 static enum output_style line_style(const json_t *line)
 {
-	if (member_is(line, "event", "summary"))
-		return STYLE_HEADING;
 	if (member_is(line, "event", "proof"))
 		return STYLE_GOOD;
 	if (member_is(line, "weight", "fault"))
@@ -49,27 +47,52 @@ static void line_print(struct output *out, json_t *line)
 	if (member_count(line, "nodes") > NAMES_MAX)
 		snprintf(who, sizeof who, "%zu nodes", member_count(line, "nodes"));
 	output_row(out, cells, 3);
-	json_object_del(line, "fact");
-	output_object(out, json_incref(line));
+}
+
+static void summary_print(struct output *out, const struct story *story)
+{
+	json_t *summaries = story_summaries(story);
+	const json_t *line;
+	char began[32];
+	size_t i;
+
+	output_line(out, STYLE_PLAIN, "%s", "");
+	output_line(out, STYLE_HEADING, "Summary");
+	json_array_foreach (summaries, i, line) {
+		date_time(member_number(line, "since_ms") / 1000, began, sizeof began);
+		output_line(out, STYLE_PLAIN, "%s  %s", began, member_text(line, "text"));
+	}
+	if (json_array_size(summaries) == 0)
+		output_line(out, STYLE_PLAIN, STORY_NO_OUTAGE);
+	json_decref(summaries);
 }
 
 static void story_print(struct output *out, const struct story *story)
 {
+	const json_t *before = nullptr;
+	char day[32], day_before[32] = "";
 	json_t *item;
-	char day[32];
 	size_t i;
 
-	output_line(out, STYLE_PLAIN, "Cluster %s, by the clock of %s.%s", story->cluster,
+	output_line(out, STYLE_PLAIN, "Cluster %s; times are by the clock of %s.%s", story->cluster,
 		    story->self,
-		    json_array_size(story->lines) ? "" : " No event is known of that time.");
+		    json_array_size(story->lines) ? "" : " No event is known in this period.");
+	if (json_array_size(story->lines))
+		summary_print(out, story);
 	output_begin(out, NULL, 0);
 	json_array_foreach (story->lines, i, item) {
-		if (member_compare(json_array_get(story->lines, i - 1), item, "chapter") != 0) {
-			date_day(member_number(item, "time_ms") / 1000, day, sizeof day);
+		json_object_del(item, "fact");
+		output_object(out, json_incref(item));
+		if (story_is_summary(item))
+			continue;
+		date_day(member_number(item, "time_ms") / 1000, day, sizeof day);
+		if (member_compare(before, item, "chapter") != 0 || strcmp(day, day_before) != 0) {
 			output_line(out, STYLE_PLAIN, "%s", "");
 			output_line(out, STYLE_HEADING, "%s", day);
 		}
 		line_print(out, item);
+		before = item;
+		memcpy(day_before, day, sizeof day);
 	}
 	json_array_foreach (story->notes, i, item) {
 		if (i == 0)
@@ -90,7 +113,9 @@ int explain_command(struct cli *cli)
 
 	if (cli->args_count)
 		return cli_usage(cli, "unexpected argument \"%s\"%s", cli->args[0],
-				 given.html ? "; the page goes to stdout: --html >FILE" : "");
+				 given.html    ? "; the page goes to stdout: --html >FILE"
+				 : given.since ? "; put a date with a time in quotes"
+					       : "");
 	if (given.html && cli->json)
 		return cli_usage(cli, "give --html or --json, not both");
 	if (date_since(given.since, &since_s, &err))

@@ -190,7 +190,9 @@ static void nodes_anchor(struct story *story)
 		}
 	} while (json_object_size(learned) < left);
 	json_object_foreach (learned, node, views) {
-		story_note(story, "The clock of %s could not be compared; its times are its own.",
+		story_note(story,
+			   "The clock of %s could not be compared with ours, so its times are not "
+			   "corrected.",
 			   node);
 	}
 	json_decref(learned);

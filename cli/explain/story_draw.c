@@ -39,8 +39,8 @@ static const char head[] =
 static const char legend[] =
 	"<p><span class=up>up, with quorum</span> <span class=weak>degraded, or without "
 	"quorum</span> "
-	"<span class=down>down, or lost and not proven</span> "
-	"<span class=off>halted, or proven ended</span> <span class=unknown>unknown</span>\n";
+	"<span class=down>down, or lost and not yet proven stopped</span> "
+	"<span class=off>halted, or proven stopped</span> <span class=unknown>unknown</span>\n";
 
 /* A lane shows the worst that any node says of it. */
 enum shade { SHADE_UNKNOWN, SHADE_UP, SHADE_WEAK, SHADE_OFF, SHADE_DOWN };
@@ -301,6 +301,25 @@ static size_t chapter_draw(struct drawing *d, size_t first)
 	return first + count;
 }
 
+static void summary_draw(const struct story *story, FILE *out)
+{
+	json_t *summaries = story_summaries(story);
+	const json_t *line;
+	char began[32];
+	size_t i;
+
+	fputs("<h2>Summary</h2>\n", out);
+	json_array_foreach (summaries, i, line) {
+		date_time(member_number(line, "since_ms") / 1000, began, sizeof began);
+		fprintf(out, "<p>%s: ", began);
+		text_put(out, member_text(line, "text"));
+		fputc('\n', out);
+	}
+	if (json_array_size(summaries) == 0)
+		fputs("<p>" STORY_NO_OUTAGE "\n", out);
+	json_decref(summaries);
+}
+
 void story_draw(const struct story *story, FILE *out)
 {
 	struct drawing d = { story, out, json_object(), json_object(), 0, 0 };
@@ -318,7 +337,12 @@ void story_draw(const struct story *story, FILE *out)
 		fputs("<br>", out);
 		text_put(out, json_string_value(note));
 	}
-	fputs(json_array_size(story->lines) ? legend : "<p>No event is known of that time.\n", out);
+	if (json_array_size(story->lines)) {
+		summary_draw(story, out);
+		fputs(legend, out);
+	} else {
+		fputs("<p>No event is known in this period.\n", out);
+	}
 	for (i = 0; i < json_array_size(story->lines);)
 		i = chapter_draw(&d, i);
 	fputs("</html>\n", out);

@@ -66,7 +66,7 @@ static json_t *node_ask(struct story *story, const char *node, const char *op, j
 	if (rpc_client_ask(&clusterd_daemon, op, json_pack("{s:s, s:I}", "on", node, "skip", skip),
 			   ANSWER_MS, &answer, &err) == 0)
 		return answer;
-	story_note(story, "%s could not tell its %s: %s.", node, op, err.text);
+	story_note(story, "The request \"%s\" to %s has failed: %s.", op, node, err.text);
 	return NULL;
 }
 
@@ -139,8 +139,7 @@ static void nodes_read(struct story *story, const json_t *status)
 			node_read(story, name);
 		else
 			story_note(story,
-				   "%s does not answer; its side is told as far as the log and "
-				   "the disks know it.",
+				   "%s does not answer, so its latest events may be missing.",
 				   name);
 	}
 	json_decref(answers);
@@ -249,7 +248,9 @@ static void disks_read(struct story *story, const struct cli *cli, const struct 
 		one.args_count = 1;
 		one.timeout_ms = ANSWER_MS;
 		if (disk_lastwords_read(&one, 0, 0, words_add_fact, story, &err))
-			story_note(story, "Last words are missing: %s.", err.text);
+			story_note(story,
+				   "The messages that nodes left on a lock disk are missing: %s.",
+				   err.text);
 	}
 }
 

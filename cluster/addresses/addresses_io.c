@@ -185,7 +185,8 @@ static void changes_tell(void)
 			       json_pack("{s:s, s:s}", "interface",
 					 lapsed->address.interfaces[lapsed->side], "state",
 					 "lapsed"),
-			       "the floating addresses of %s lapse until its next lease",
+			       "the floating addresses of %s have expired, and return when it has "
+			       "a lease again",
 			       clusterd_name(part.daemon, part.daemon->self));
 	if (refused)
 		clusterd_alarm(part.daemon, "address", &refused->why);

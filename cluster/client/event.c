@@ -13,9 +13,10 @@
 
 enum { BOOT_DIGITS = 8, SHORT_TEXT_BYTES = 240 };
 
-const char *const event_kinds[] = { "node",	 "view",    "quorum", "waiting", "channel",
-				    "interface", "arbiter", "fence",  "proof",	 "config",
-				    "command",	 "key",	    "alarm",  "package", NULL };
+const char *const event_kinds[] = { "node",    "view",	    "quorum",  "waiting",
+				    "channel", "interface", "arbiter", "fence",
+				    "proof",   "config",    "command", "key",
+				    "alarm",   "package",   "disk",    NULL };
 
 json_t *event_stamp(json_t *object)
 {

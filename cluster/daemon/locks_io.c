@@ -39,6 +39,7 @@ static struct {
 static struct {
 	json_t *since; /* for each key of lockd's "unreached": when it came, in ns */
 	json_t *lasting;
+	json_t *reported; /* the locks whose last "disk" event says "down" */
 } unreached;
 
 /* ---- what lockd is told ---- */
@@ -440,6 +441,39 @@ static void unreached_look(struct clusterd *daemon, mono_t now)
 	unreached.lasting = lasting;
 }
 
+/* Report that this node has lost the guarded disks of a lock, or has them again. */
+static void disk_events_send(struct clusterd *daemon, mono_t now)
+{
+	const json_t *answered_ns = json_object_get(locks.answer, "answered_ns"), *value;
+	const char *node = clusterd_name(daemon, daemon->self), *lock;
+	void *next;
+
+	if (!unreached.reported)
+		unreached.reported = json_object();
+	json_object_foreach (unreached.lasting, lock, value) {
+		mono_t since = { member_number(answered_ns, lock) };
+
+		if (!json_object_get(answered_ns, lock) ||
+		    json_object_get(unreached.reported, lock))
+			continue;
+		if (!since.ns) /* the disk has never answered, or has no reservations to read */
+			since.ns = member_number(unreached.since, lock);
+		json_object_set_new(unreached.reported, lock, json_true());
+		clusterd_event(daemon, "disk", DAEMON_WARN,
+			       json_pack("{s:s, s:s, s:I}", "lock", lock, "state", "down",
+					 "silent_ms", (json_int_t)mono_diff_ms(since, now)),
+			       "%s cannot reach a guarded disk of %s", node, lock);
+	}
+	json_object_foreach_safe (unreached.reported, next, lock, value) {
+		if (!locks.answer || json_object_get(answered_ns, lock))
+			continue;
+		clusterd_event(daemon, "disk", DAEMON_INFO,
+			       json_pack("{s:s, s:s}", "lock", lock, "state", "up"),
+			       "%s reaches the guarded disks of %s again", node, lock);
+		json_object_del(unreached.reported, lock);
+	}
+}
+
 static void tick(struct clusterd *daemon, mono_t now)
 {
 	struct err err;
@@ -447,6 +481,7 @@ static void tick(struct clusterd *daemon, mono_t now)
 	if (!daemon->conf->disks_count && !lease_is_attached(daemon, DEPENDANT))
 		return;
 	unreached_look(daemon, now);
+	disk_events_send(daemon, now);
 	if (json_object_get(unreached.since, "*"))
 		same_disks_written(0);
 	same_disks_look(daemon);

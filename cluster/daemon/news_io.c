@@ -40,7 +40,7 @@ static void view_tell(struct clusterd *daemon, const struct view *view)
 	if (!daemon->node.serial && !view_core_is_coordinator(&daemon->node.views))
 		return;
 	clause_add(daemon, more, "joined", joined);
-	clause_add(daemon, more, "gone", left);
+	clause_add(daemon, more, "left", left);
 	clause_add(daemon, more, "lost", view->lost & ~view->members);
 	clause_add(daemon, more, "back after it was lost", view->lost & view->members);
 	clause_add(daemon, more, "declared off", view->declared_off);
@@ -102,10 +102,10 @@ static void arbiter_tell(struct clusterd *daemon, const struct arbiter_action *a
 {
 	static const char *const words[][2] = {
 		[ARBITER_WORKS] = { "up", "answers" },
-		[ARBITER_FAILS] = { "down", "does not answer, so it can break no tie" },
+		[ARBITER_FAILS] = { "down", "does not answer, so it cannot break a tie" },
 		[ARBITER_RETIRED] = { "retired", "is retired, and may be removed" },
-		[ARBITER_ABANDONED] = { "abandoned",
-					"is no longer used, and could not be told so" },
+		[ARBITER_ABANDONED] = { "abandoned", "is no longer used, but could not be reached "
+						     "to retire it" },
 	};
 	struct clusterd_arbiter *arbiter = clusterd_arbiter_of(daemon, action->identity);
 	int fails = action->kind == ARBITER_FAILS;
@@ -116,7 +116,7 @@ static void arbiter_tell(struct clusterd *daemon, const struct arbiter_action *a
 	if (fails && action->has_other_history)
 		err_set(&arbiter->why, RC_STATE,
 			"make sure that no second cluster runs, then format it anew",
-			"it has a higher epoch, of another history; see RETURNING in "
+			"it has a higher epoch, from a diverged cluster history; see RETURNING in "
 			"holdfast-cluster(8)");
 	arbiter->health = fails ? ARBITER_BAD : ARBITER_GOOD;
 	clusterd_event(
@@ -135,15 +135,19 @@ static void store_tell(struct clusterd *daemon, const struct dispatch_news *it)
 	cluster_file_path(path, CLUSTER_FILE_MEMBER);
 	if (it->kind == DISPATCH_DIVERGED)
 		err_set(&err, RC_STATE,
-			"halt the node whose history is to go, and remove this file there",
-			"%s: %s has another history, since an override or a create", path,
-			clusterd_name(daemon, it->peer));
+			"halt the node whose changes are to be discarded, and remove this file "
+			"there",
+			"%s: the cluster history of %s has diverged, after an override or a create",
+			path, clusterd_name(daemon, it->peer));
 	else if (it->kind == DISPATCH_UNSAVED)
-		err_set(&err, RC_STATE, "make room, and look whether it has happened",
+		err_set(&err, RC_STATE,
+			"free some space, then check whether the request took effect",
 			"%s: the operator's request was not saved in time", path);
 	else
-		err_set(&err, RC_STATE, "this node joins with a new one", "%s: is %s", path,
-			it->kind == DISPATCH_TORN ? "damaged" : "older than others have seen it");
+		err_set(&err, RC_STATE, "this node joins with a new member file", "%s: is %s", path,
+			it->kind == DISPATCH_TORN
+				? "damaged"
+				: "older than the version that other nodes have seen");
 	clusterd_alarm(daemon, it->kind == DISPATCH_DIVERGED ? "diverged" : "store", &err);
 }
 
@@ -173,8 +177,8 @@ static void changed(struct clusterd *daemon)
 		[CLUSTERD_HALTED] = "is halted",
 		[CLUSTERD_JOINING] = "looks for its cluster",
 		[CLUSTERD_MEMBER] = "is a member",
-		[CLUSTERD_STOPPING] = "stops all that it runs",
-		[CLUSTERD_LEAVING] = "has stopped all, and leaves",
+		[CLUSTERD_STOPPING] = "is stopping all its packages and locks",
+		[CLUSTERD_LEAVING] = "has stopped everything, and leaves the cluster",
 	};
 	const char *name = clusterd_name(daemon, daemon->self);
 	int is_quorate = daemon->lease.is_held;
@@ -191,7 +195,7 @@ static void changed(struct clusterd *daemon)
 			       json_pack("{s:b}", "quorate", is_quorate), "%s %s", name,
 			       is_quorate ? "has quorum"
 			       : is_loss  ? "has lost its quorum"
-					  : "starts nothing any more");
+					  : "gives up its quorum, because it is halting");
 	}
 	told.state = daemon->state;
 	told.is_quorate = is_quorate;

@@ -15,16 +15,17 @@ static const char *const resource_words[RESOURCES] = { "data", "addresses", "pro
 static const struct {
 	const char *word, *because, *attempt;
 } means_words[TAKEOVER_MEANS] = {
-	[TAKEOVER_RESERVATION] = { "reservation", "the data disks of its locks refuse its writes",
+	[TAKEOVER_RESERVATION] = { "reservation", "its guarded disks refuse its writes",
 				   "taking the data disks from" },
-	[TAKEOVER_POWER] = { "power", "its power is off, and that was read back",
+	[TAKEOVER_POWER] = { "power", "its fence device confirms that the power is off",
 			     "cutting the power of" },
-	[TAKEOVER_LIFETIME] = { "lifetime", "the addresses under its lease have expired", NULL },
+	[TAKEOVER_LIFETIME] = { "lifetime", "its floating addresses have expired", NULL },
 	[TAKEOVER_WATCHDOG] = { "watchdog",
-				"all under its lease has stopped, or its watchdog has reset it",
+				"its lease has expired, so it has stopped its work or its watchdog "
+				"has reset it",
 				NULL },
 	[TAKEOVER_OPERATOR] = { "operator",
-				"an operator has had it switched off, or says that it is off",
+				"an operator has fenced it, or has confirmed that it is off",
 				NULL },
 };
 
@@ -184,10 +185,12 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 static const char *scope_words(const struct loss *loss, enum takeover_means means)
 {
 	if (loss->told != TAKEOVER_ALL)
-		return "these";
+		return means == TAKEOVER_RESERVATION ? "the disks"
+		       : means == TAKEOVER_LIFETIME  ? "the addresses"
+						     : "some of its resources";
 	return means == TAKEOVER_POWER || means == TAKEOVER_OPERATOR
-		       ? "all that it had"
-		       : "all that it had under its lease";
+		       ? "everything that ran there"
+		       : "everything but detached packages and those started by hand";
 }
 
 static void proof_tell(struct clusterd *daemon, unsigned node)
@@ -213,7 +216,7 @@ static void proof_tell(struct clusterd *daemon, unsigned node)
 				       json_pack("{s:s, s:s, s:O, s:b}", "node", name, "means",
 						 means_words[means].word, "resources", resources,
 						 "complete", loss->told == TAKEOVER_ALL),
-				       "proven of %s: %s; %s may be taken over", name,
+				       "proof for %s: %s; %s may be taken over", name,
 				       means_words[means].because, scope_words(loss, means));
 		json_decref(resources);
 	}

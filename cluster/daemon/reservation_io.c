@@ -156,7 +156,7 @@ static void exclusion_answer(struct exclusion *it)
 		node_fence_done(it->daemon, &it->ask, PROOF_PROVEN,
 				it->has_kept
 					? "done, except for what runs detached or by hand"
-					: "they are reserved without it, read back and drained");
+					: "its key is removed, and its last writes have drained");
 	}
 }
 

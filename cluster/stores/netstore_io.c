@@ -233,7 +233,7 @@ static void answered(struct store_link *link, const struct netstore_answer *answ
 	if (err.rc && !link->identity && !arbiter->why.rc && !arbiter->is_former)
 		clusterd_event(stores.daemon, "arbiter", DAEMON_FAULT,
 			       json_pack("{s:s, s:s}", "arbiter", arbiter->name, "state", "down"),
-			       "arbiter %s can break no tie: %s", arbiter->name, err.text);
+			       "arbiter %s cannot break a tie: %s", arbiter->name, err.text);
 	if (err.rc || !link->identity || arbiter->health == ARBITER_GOOD)
 		arbiter->why = err;
 	/* The node may have counted it as failed before it had a name, and tells that only once. */

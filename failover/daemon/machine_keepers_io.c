@@ -108,6 +108,17 @@ void machine_tell(const struct local *local, enum daemon_weight weight, const ch
 		      why[0] ? ": " : "", why);
 }
 
+void machine_fault_tell(const struct local *local, const char *fault, bool is_cleared,
+			const char *verb, const char *why)
+{
+	packaged_tell(is_cleared ? DAEMON_INFO : DAEMON_WARN,
+		      json_pack("{s:s, s:s, s:s, s:b}", "package", local->name, "state",
+				copy_state_word(machine_state_of(local)), "fault", fault, "cleared",
+				is_cleared),
+		      "package %s %s on %s%s%s", local->name, verb, node_name(packaged.self),
+		      why[0] ? ": " : "", why);
+}
+
 void machine_report_tell(struct local *local)
 {
 	static const char *const verbs[COPY_STATES] = {
@@ -120,7 +131,14 @@ void machine_report_tell(struct local *local)
 
 	if (now->restarts > told->restarts) {
 		local->restart_told_until = mono_add_ms(clock_now(), RESTART_TOLD_MS);
-		machine_tell(local, DAEMON_WARN, "has restarted a service", now->restart_why);
+		local->is_restart_told = true;
+		machine_fault_tell(local, "restart", false, "has restarted a service",
+				   now->restart_why);
+	}
+	if (local->is_restart_told && !now->is_restarting) {
+		local->is_restart_told = false;
+		if (copy_is_steady(now->state))
+			machine_fault_tell(local, "restart", true, "runs again", "");
 	}
 	if (now->failure && !told->failure) {
 		if (mono_diff_ms(local->failed_at, clock_now()) > PACKAGE_FAILURE_WINDOW_MS)

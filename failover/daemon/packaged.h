@@ -151,6 +151,8 @@ struct local {
 	unsigned unread_pings; /* in a row */
 	int has_hung;	       /* a keeper of this copy has, before */
 	int was_sound;	       /* it has lacked nothing at some time under its present file */
+	bool is_restart_told;  /* an event has reported a restart, and none its end */
+	bool is_offline_told;  /* likewise for the loss of a subnet */
 };
 
 struct local *machine_local(const char *name);
@@ -181,6 +183,11 @@ void machine_files_look(const struct local *local); /* now and then: no event te
 void machine_tell(const struct local *local, enum daemon_weight weight, const char *verb,
 		  const char *why);
 void machine_report_tell(struct local *local);
+
+/* Event: a running instance has stopped working because of `fault`, or no longer has that fault.
+ * `holdfast explain` measures outages by these events. */
+void machine_fault_tell(const struct local *local, const char *fault, bool is_cleared,
+			const char *verb, const char *why);
 
 /* ---- machine_io.c ---- */
 

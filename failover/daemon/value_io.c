@@ -649,12 +649,32 @@ static void promotion_fact(const struct package *package, struct turn_fact *fact
 		fact->promotion = score < PACKAGE_INFINITY ? (int32_t)score : PACKAGE_INFINITY;
 }
 
+/* Clients lose the service as soon as a subnet is down, long before the package may move. */
+static void subnet_loss_tell(const struct package *package, enum copy_state state)
+{
+	struct local *local = machine_local(package->name);
+	const char *lost = nullptr;
+
+	for (unsigned s = 0; s < package->links_count; s++)
+		if (json_is_false(json_object_get(subnets.up, package->links[s].subnet)))
+			lost = package->links[s].subnet;
+	if (state == COPY_HALTED) {
+		local->is_offline_told = false;
+	} else if (copy_is_steady(state) && local->is_offline_told != (lost != nullptr)) {
+		local->is_offline_told = lost != nullptr;
+		machine_fault_tell(local, "network", !lost,
+				   lost ? "has lost a subnet" : "has its subnets again",
+				   lost ? lost : "");
+	}
+}
+
 /* Until the change of a subnet has lasted, a node keeps what it has and takes nothing new. One that flaps is down. */
 int value_fact(const struct package *package, struct turn_fact *fact)
 {
 	const int is_promoted = fact->state == COPY_PROMOTING || fact->state == COPY_PROMOTED;
 	int are_all_up = 1, is_any_changing = 0;
 
+	subnet_loss_tell(package, fact->state);
 	for (unsigned s = 0; s < package->links_count; s++) {
 		const char *name = package->links[s].subnet;
 		const bool is_monitored = s < package->subnets_count;

@@ -79,6 +79,26 @@ static json_t *unreached_make(const struct lockd_locks *locks)
 	return names;
 }
 
+/* For each lock with a disk that has no path: when that disk last answered, in ns. */
+static json_t *answered_make(const struct lockd_locks *locks)
+{
+	json_t *times = json_object();
+
+	for (unsigned g = 0; g < locks->guards_count; g++) {
+		const struct guard *guard = locks->guards[g].guard;
+
+		for (unsigned d = 0; d < guard->units_count; d++) {
+			const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
+			const json_int_t other_ns = member_number(times, guard->lock);
+
+			if (!facts->paths_up && (!other_ns || facts->keys_at.ns < other_ns))
+				json_object_set_new(times, guard->lock,
+						    json_integer(facts->keys_at.ns));
+		}
+	}
+	return times;
+}
+
 /* S12: a record that does not change may be one that its node has left on a former lock disk. A goodbye most likely is. */
 static int is_found(const struct lock_peer *peer)
 {
@@ -105,12 +125,13 @@ static json_t *report_make(const struct lockd_locks *locks)
 	}
 	for (unsigned i = 0; i < NODES_MAX && seen >> i; i++)
 		json_array_append_new(boots, json_integer(locks->boots[i]));
-	return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:I, s:I, s:o, s:o, s:b}", "cluster",
+	return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:I, s:I, s:o, s:o, s:b, s:o}", "cluster",
 			 (json_int_t)locks->lockd->super.head.cluster, "boots", boots, "wanted",
 			 is_wanted(locks), "resting", is_resting(locks), "ejected",
 			 lock_guards_ejected(locks), "held", held, "seen", (json_int_t)seen,
 			 "found", (json_int_t)found, "unreached", unreached_make(locks), "awaited",
-			 lock_awaited_json(locks), "hangs", lockd_disks_hang(locks->lockd));
+			 lock_awaited_json(locks), "hangs", lockd_disks_hang(locks->lockd),
+			 "answered_ns", answered_make(locks));
 }
 
 void lock_view_report(struct lockd_locks *locks)

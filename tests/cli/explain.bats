@@ -41,18 +41,30 @@ loss() {
 }
 
 # tells [OPTION...]: the lines of the story are those of stdin
-tells() { diff - <(holdfast explain "$@" | grep '^..:..:' | tr -s ' '); }
+tells() { diff - <(holdfast explain "$@" | grep '^..:..:\|^2020-.* ' | tr -s ' '); }
+
+# Events of the package db. db MS NODE STATE [MEMBERS]; fault MS NODE FAULT IS_CLEARED; disk MS NODE STATE
+db() { at "$1" "$2" 1 package "db is $3 on $2" '"package":"db","state":"'"$3"'"'"${4:+,$4}"; }
+runs() { db $(($1 - 100)) "$2" starting && db "$1" "$2" running; }
+fault() { db "$1" "$2" running '"weight":"warning","fault":"'"$3"'","cleared":'"$4"; }
+disk() { at "$1" "$2" 1 disk "disk of db is $3" '"lock":"db","state":"'"$3"'","silent_ms":8000'; }
+
+# outages_are JSON [OPTION...]: package, beginning and length of each outage
+outages_are() {
+	diff <(echo "$1") <(holdfast explain --json "${@:2}" |
+		jq -sc 'map(select(has("down_ms")) | [.about[0], .since_ms - 1599998400000, .down_ms])')
+}
 
 tells_the_loss() {
 	tells <<-'END'
+		2020-09-13 12:00:10 node b stopped answering, and was dropped from the cluster after 2.1 s; proven stopped after 2.7 s (power)
 		12:00:00.000 a, b starts
 		12:00:01.000 a, b view 1
 		12:00:10.001 b the last heartbeat of b reaches a
-		12:00:12.000 a b is silent on lan1, lan2
+		12:00:12.000 a heartbeats from b have stopped on lan1, lan2
 		12:00:12.100 a view 2
 		12:00:12.200 b b stops
 		12:00:12.700 a b is off
-		12:00:12.700 b in short: b fell silent, was out after 2.1 s, and proven ended after 2.7 s (power)
 	END
 }
 
@@ -61,7 +73,7 @@ tells_the_loss() {
 	tac "$dir/events" >"$dir/events.1"
 	printf '{"event":"vi' >>"$dir/events"
 	tells_the_loss
-	[ "$(holdfast explain --all --json | jq -s 'map(select(.kind == "line")) | length')" -eq 10 ]
+	[ "$(holdfast explain --all --json | jq -s 'map(select(.source == "events")) | length')" -eq 10 ]
 	holdfast explain | grep 'No other node was asked'
 }
 
@@ -71,12 +83,101 @@ tells_the_loss() {
 	at 2000 b 1 package 'web runs on b' '"package":"web","state":"running"'
 	at 3000 b 1 package 'web has stopped on b' '"package":"web","state":"halted"'
 	loss
-	for name in db web; do
-		at 12800 a 2 package "$name starts on a" "\"package\":\"$name\",\"state\":\"starting\""
-		at 13001 a 2 package "$name runs on a" "\"package\":\"$name\",\"state\":\"running\""
-	done
+	runs 13001 a
+	at 14000 a 2 package 'web runs on a' '"package":"web","state":"running"'
 	run -0 holdfast explain --since '2020-09-13 12:00:05'
-	[[ $output == *'in short: package db runs on a, 3.0 s after it was lost on b'* && $output != *'in short: package web'* ]]
+	[[ $output == *'12:00:10  db was down for 3.0 s, until it ran on a (node b stopped answering)'* ]]
+	outages_are '[["db",10001,3000],["web",3000,11000]]'
+}
+
+@test "the summary comes first, in the text and in the page" {
+	formation && runs 2000 b && loss && runs 13001 a
+	[ "$(holdfast explain | sed -n 3p)" = Summary ]
+	[ "$(holdfast explain --all | sed -n 3p)" = Summary ]
+	holdfast explain --html | grep -m1 -A2 '<h2>' | grep 'db was down for 3.0 s'
+	outages_are '[["db",10001,3000]]' --since '2020-09-13 12:00:13'
+}
+
+@test "an outage by a lost disk counts from the disk's last answer, and only where the package runs" {
+	formation && runs 2000 a
+	disk 4000 b down && disk 5000 b up
+	disk 18000 a down
+	db 48000 a halting && db 79000 a halting '"failure":"halt timeout"' && db 91000 a halted
+	runs 92000 b
+	disk 208000 b down && disk 210000 b up
+	outages_are '[["db",10000,82000],["db",200000,10000]]'
+}
+
+@test "a disk that is reported lost after the crash that it has caused still begins the outage" {
+	formation && runs 2000 a
+	db 12000 a failing '"failure":"service"' && disk 18000 a down && db 19000 a halted
+	runs 20000 b
+	outages_are '[["db",10000,10000]]'
+}
+
+@test "an outage by a lost subnet counts from the loss, also if the package never moves" {
+	formation && runs 2000 a
+	fault 10000 a network false && fault 13000 a network true
+	fault 50000 a network false && db 56000 a halting && db 57000 a halted && runs 58000 b
+	fault 90000 b network false
+	outages_are '[["db",10000,3000],["db",50000,8000],["db",90000,null]]'
+}
+
+@test "crashes in quick succession are one outage, from the first of them" {
+	formation && runs 2000 a
+	fault 10000 a restart false && fault 11000 a restart true
+	fault 12000 a restart false && fault 13000 a restart true
+	db 14000 a failing '"failure":"service"' && db 15000 a halted '"failure":"service"'
+	runs 16000 b
+	fault 60000 b restart false && fault 60500 b restart true
+	outages_are '[["db",10000,6000],["db",60000,500]]'
+}
+
+@test "each move is an outage from the beginning of its stop; a detach is none" {
+	formation && runs 2000 a
+	db 10000 a halting && db 14000 a halted && runs 15000 b
+	db 16000 b halting && db 17000 b halted && runs 18000 a
+	db 20000 a detached && runs 90000 a
+	outages_are '[["db",10000,5000],["db",16000,2000]]'
+}
+
+@test "a package is up while any instance runs, and a promotable one while one is promoted" {
+	formation && runs 2000 a && runs 2500 b
+	db 3000 a halting && db 3500 a halted && runs 4000 a
+	db 5000 b promoting && db 6000 b promoted
+	loss
+	db 13000 a promoting && db 14001 a promoted
+	outages_are '[["db",10001,4000]]'
+}
+
+@test "the outage counts from the last heartbeat, also if the view comes much later" {
+	formation && runs 2000 b
+	channel 12000 lan1 down
+	at 600000 a 2 view 'view 2' '"coordinator":"a","members":["a"],"lost":["b"]'
+	runs 601000 a
+	outages_are '[["db",10000,591000]]'
+}
+
+@test "if nobody saw a node go down, its last event bounds the outage" {
+	formation && runs 2000 a
+	boot[a]=three
+	runs 62000 a
+	holdfast explain | grep 'db was down for at most 60.0 s'
+}
+
+@test "--since takes each form of time that explain and fence history print" {
+	formation && loss
+	for time in '2020-09-13 12:00:12.100' '2020-09-13 12:00:12' 2020-09-13T12:00:12Z; do
+		holdfast explain --json --since "$time" | jq -se 'map(.text) | index("view 2") and (index("view 1") | not)'
+	done
+	# A time without a date is never in the future: 23 hours ago is also an hour from now.
+	: >"$dir/events"
+	ahead_ms[a]=$((($(date +%s) - 23 * 3600) * 1000 - 1599998400000))
+	at -5000 a 0 quorum before && at 500 a 0 quorum after
+	time=$(holdfast explain | awk '$3 == "after" { print $1 }')
+	holdfast explain --json --since "$time" | jq -se 'map(select(.kind == "line") | .text) == ["after"]'
+	run -0 holdfast fence history -c "$dir/cluster.conf" --since "$time"
+	run -2 holdfast explain --since 12:00:12.
 }
 
 @test "it is the same if a clock is an hour behind, and then steps a day ahead" {
@@ -98,10 +199,10 @@ tells_the_loss() {
 	formation
 	for i in {1..20}; do channel $((i * 10000)) lan1 down && channel $((i * 10000 + 5000)) lan1 up; done
 	tells --since '2020-09-13 12:00:05' <<-'END'
-		12:00:10.000 a b is silent on lan1
-		12:00:15.000 a b is heard on lan1
-		12:03:20.000 a b is silent on lan1 (19 more times until now)
-		12:03:25.000 a b is heard on lan1 (19 more times until now)
+		12:00:10.000 a heartbeats from b have stopped on lan1
+		12:00:15.000 a heartbeats from b arrive on lan1
+		12:03:20.000 a heartbeats from b have stopped on lan1 (19 more times up to here)
+		12:03:25.000 a heartbeats from b arrive on lan1 (19 more times up to here)
 	END
 }
 

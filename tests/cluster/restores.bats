@@ -62,7 +62,7 @@ never_quorate() { beats_pass "$1" 16 && nodes is "$1" '.quorate | not'; }
 	nodes power off a b
 	restore a
 	nodes power on a
-	logged a 'older than others have seen it'
+	logged a 'older than the version that other nodes have seen'
 	never_quorate a
 	on a holdfast cluster override b <<<b
 	await a '.quorate and .nodes[1].paused'

@@ -62,7 +62,7 @@ old_node_waits() {
 	on a holdfast cluster override b <<<b
 	await a ".epoch > $missed and .arbiters[0].state == \"up\""
 	on a holdfast lock run --wait 60 db -- true
-	logged a 'arbiter .* can break no tie'
+	logged a 'arbiter .* cannot break a tie'
 }
 
 # The spare machine c gets the disk of b.

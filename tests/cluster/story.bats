@@ -50,7 +50,7 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 	eventually test -s epoch
 	wait "$reader"
 	eventually keeps a ".epoch == $(<epoch) and .lost == [] and .members == [\"a\"]"
-	eventually shows a explain 'in short: b .*power'
+	eventually shows a explain 'node b .*proven stopped.*power'
 	shows a explain 'b has quorum'
 	shows a explain '^b does not answer'
 
@@ -62,7 +62,7 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 	eventually keeps b '.from == "a" and .event == "proof"'
 	eventually shows b status 'fence +b .*last tried'
 	nodes kill b clusterd
-	[ "$(shows b explain 'in short: b' | wc -l)" -eq 1 ]
+	[ "$(shows b explain 'node b .*proven stopped' | wc -l)" -eq 1 ]
 }
 
 @test "a node that cannot fence its peer is not hidden by that peer's own test" {

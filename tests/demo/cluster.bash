@@ -124,7 +124,7 @@ is_decided() {
 	return 1
 }
 
-is_told() { [[ $(nodes on "$winner" holdfast explain --since "$((SECONDS - since + 1))s") == *'proven ended'* ]]; }
+is_told() { [[ $(nodes on "$winner" holdfast explain --since "$((SECONDS - since + 1))s") == *'proven stopped'* ]]; }
 
 split() {
 	local winner since=$SECONDS

@@ -168,7 +168,7 @@ awaits_lock_run() {
 	on a sh -c 'kill -STOP $(pidof holdfast-keeper packaged lockd clusterd) || true'
 	eventually grep -q 'a may still write the data disks of db' "$NODES/log"
 	eventually status_says b '; no proof for the detached db'
-	run ! grep 'reserved without it' "$NODES/log"
+	run ! grep 'its key is removed, and its last writes' "$NODES/log"
 }
 
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {

@@ -3,7 +3,7 @@
  * fuzz_events.c - an entry of the log full of anything: its events can be packed again, and make a story that is
  * in order and a page without a script.
  *
- * LINK: clusterclient cli/explain/story.c cli/explain/story_tell.c cli/explain/story_draw.c cli/common/members.c cli/common/date.c
+ * LINK: clusterclient cli/explain/story.c cli/explain/story_tell.c cli/explain/story_summary.c cli/explain/story_outages.c cli/explain/story_draw.c cli/common/members.c cli/common/date.c
  */
 #include <assert.h>
 #include <stdlib.h>
