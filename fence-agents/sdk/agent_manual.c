@@ -106,18 +106,17 @@ static void put_actions(const struct fence_ctx *ctx, FILE *out)
 }
 
 static const char timeouts_text[] =
-	"One deadline covers the whole action. It is action_timeout, or, when that is 0, the sum "
-	"of login_timeout, shell_timeout for two commands and two more for each plug, delay, and "
-	"for each off and each on power_wait plus power_timeout, and off_time for a reboot, or for "
-	"an off under Pacemaker. A "
-	"failure that may pass "
-	"(unreachable, timeout, busy, protocol) is tried again within it. Fractions of a second "
-	"are allowed; a timeout of 0 is without limit.";
+	"One deadline, action_timeout, covers the whole action. A temporary failure (unreachable, "
+	"timeout, busy, protocol) is retried until then. Fractions of a second are allowed, and a "
+	"timeout of 0 means no limit.\n\n"
+	"If action_timeout is 0, the deadline is a sum: login_timeout, delay, twice shell_timeout, "
+	"twice more for each plug, and power_wait plus power_timeout for each switching. A reboot, "
+	"and an off under Pacemaker, also add off_time.";
 
 static const char status_text[] =
-	"0 on success, 1 on failure. The action status gives 0 when the power is on, 2 when it is "
-	"off and 1 when neither is known. A reboot whose off is proven gives 0, also when the on "
-	"failed; the failure is told on standard error.";
+	"0 on success, 1 on failure. The action status exits with 0 if the power is on, 2 if it is "
+	"off, and 1 if that is unknown. A reboot exits with 0 once the power was proven off. If "
+	"switching on then fails, that is reported on standard error.";
 
 static const char input_text[] =
 	"Without arguments, options are read as name=value lines from standard input, where an "
@@ -127,11 +126,11 @@ static const char input_text[] =
 
 static void put_fixed(const struct fence_ctx *ctx, FILE *out)
 {
-	fputs(".SH TIMEOUTS\n", out);
+	fputs(".SS Timeouts\n", out);
 	put_paragraphs(timeouts_text, out);
 	fputs(".SH EXIT STATUS\n", out);
 	put_paragraphs(status_text, out);
-	fputs(".SH DIAGNOSTICS\n", out);
+	fputs(".SS Causes of a failure\n", out);
 	put_paragraphs("A failure prints one line: program, what it is about, cause, and what to "
 		       "do next. With json=1 the cause is also one of these words:",
 		       out);

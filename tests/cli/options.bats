@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # options.bats - the options that programs declare are those of their manuals, and what shells offer.
+# All manual pages have one skeleton.
 
 bats_require_minimum_version 1.5.0
 
@@ -63,6 +64,25 @@ declared() {
 	cp -r "$root/docs/man" man
 	"$root/docs/write_synopses.py" "$HOLDFAST_BIN" man
 	diff -r "$root/docs/man" man
+}
+
+# sections PAGE: its headings on one line, each followed by a comma.
+sections() { sed -n 's/^\.S[hH] \(.*\)/\1,/p' "$1" | tr -d '\n'; }
+
+@test "each manual page has the skeleton of its section" {
+	local page skeleton failed=0
+	local files='(ENVIRONMENT,)?(FILES,)?' end='(NOTES,)?SEE ALSO,'
+	for page in "$root"/docs/man/* "$HOLDFAST_BUILD"/man/*.8; do
+		case $page in
+		*.3) skeleton="LIBRARY,SYNOPSIS,DESCRIPTION,RETURN VALUES,${files}EXAMPLES,ERRORS," ;;
+		*.5) skeleton="SYNOPSIS,DESCRIPTION,SETTINGS,${files}EXAMPLES," ;;
+		*) skeleton="SYNOPSIS,DESCRIPTION,(COMMANDS,|ACTIONS,)?(OPTIONS,)?(OUTPUT,)?(SIGNALS,)?"
+			skeleton+="${files}EXIT STATUS,EXAMPLES," ;;
+		esac
+		[[ $(sections "$page") =~ ^NAME,$skeleton$end$ ]] ||
+			{ echo "${page##*/}: $(sections "$page")"; failed=1; }
+	done
+	[ "$failed" -eq 0 ]
 }
 
 @test "a value, a word of a host list, a file, a command: each where it belongs" {
