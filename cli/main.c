@@ -57,22 +57,22 @@ static int completion_run(struct cli *cli);
 static const struct command root_commands[] = {
 	{ .name = "status",
 	  .args = "",
-	  .summary = "is all well? cluster, fence devices, watchdog, disks and locks in one answer",
+	  .summary = "check the health of the cluster, fence devices, watchdog, disks and locks",
 	  .details = "Each finding has its cause, its effect, and the next command. Nothing is "
 		     "switched.\n"
 		     "Fence devices are judged by their last test.",
 	  .options = status_options,
-	  .exits = "0 OK, 1 DEGRADED, 4 UNPROTECTED, 2 wrong use",
+	  .exits = "0 OK, 1 DEGRADED, 4 DOWN, UNPROTECTED or UNKNOWN, 2 wrong use",
 	  .run = status_command },
 	{ .name = "explain",
 	  .args = "",
-	  .summary = "what has happened? what nodes, disks and the log know, as one story",
+	  .summary = "summarize outages, and show the events of all nodes as one timeline",
 	  .options = explain_options,
-	  .exits = "0 there is a story, 1 no cluster is known here, 2 wrong use",
+	  .exits = "0 success, even with gaps, 1 no cluster is known here, 2 wrong use",
 	  .run = explain_command },
 	{ .name = "cluster",
 	  .args = "SUBCOMMAND",
-	  .summary = "make a cluster, join it, watch it, and help it on",
+	  .summary = "create or join a cluster, follow its events, and recover from lost quorum",
 	  .subcommands = cluster_commands },
 	{ .name = "package",
 	  .args = "SUBCOMMAND",
@@ -80,19 +80,19 @@ static const struct command root_commands[] = {
 	  .subcommands = package_commands },
 	{ .name = "quorum",
 	  .args = "SUBCOMMAND",
-	  .summary = "who goes on after which failure, and how soon",
+	  .summary = "predict which nodes survive each failure, and how long takeover needs",
 	  .subcommands = quorum_commands },
 	{ .name = "fence",
 	  .args = "SUBCOMMAND",
-	  .summary = "cut power, and prove it: fence devices and the nodes they control",
+	  .summary = "switch nodes off and on through their fence devices, and test those devices",
 	  .subcommands = fence_commands },
 	{ .name = "agent",
 	  .args = "SUBCOMMAND",
-	  .summary = "write a fence agent, and prove that it keeps to its interface",
+	  .summary = "write a fence agent, and test that it follows the agent interface",
 	  .subcommands = agent_commands },
 	{ .name = "device",
 	  .args = "SUBCOMMAND",
-	  .summary = "profiles of SNMP devices: which there are, and whether one holds",
+	  .summary = "list and check the profiles of SNMP fence devices",
 	  .subcommands = device_commands },
 	{ .name = "disk",
 	  .args = "SUBCOMMAND",
@@ -101,7 +101,7 @@ static const struct command root_commands[] = {
 	  .subcommands = disk_commands },
 	{ .name = "key",
 	  .args = "SUBCOMMAND",
-	  .summary = "the cluster's key: without it nobody can write a record that nodes obey",
+	  .summary = "create, show and rotate the key that authenticates the cluster's messages",
 	  .subcommands = key_commands },
 	{ .name = "lock",
 	  .args = "SUBCOMMAND",
@@ -109,25 +109,25 @@ static const struct command root_commands[] = {
 	  .subcommands = lock_commands },
 	{ .name = "arbiter",
 	  .args = "SUBCOMMAND",
-	  .summary = "a quorum server in place of a lock disk: the clusters that it serves",
+	  .summary = "manage the clusters that a quorum server (arbiterd) serves",
 	  .subcommands = arbiter_commands },
 	{ .name = "pr",
 	  .args = "SUBCOMMAND",
-	  .summary = "SCSI-3 persistent reservations of a shared disk: look, take, throw off",
+	  .summary = "SCSI-3 persistent reservations of a shared disk: show, reserve, preempt",
 	  .takes_disks = 1,
 	  .subcommands = pr_commands },
 	{ .name = "watchdog",
 	  .args = "SUBCOMMAND",
-	  .summary = "the watchdog devices of this machine, watchdogd, and whether they reset it",
+	  .summary = "show and test this machine's watchdog devices and watchdogd",
 	  .subcommands = watchdog_commands },
 	{ .name = "help",
 	  .args = "[SUBCOMMAND]...",
-	  .summary = "the same as --help behind a subcommand",
+	  .summary = "show the help of a subcommand",
 	  .run = help_run },
 	{ .name = "version", .args = "", .summary = "the version of holdfast", .run = version_run },
 	{ .name = "completion",
 	  .args = "-- [WORD]...",
-	  .summary = "what a shell may offer for the last WORD; its completion asks this",
+	  .summary = "list the completions of the last WORD; used by shell completion",
 	  .run = completion_run },
 	{ .name = NULL },
 };
@@ -229,7 +229,7 @@ static void help_print(const struct cli *cli)
 		puts("\nSubcommands:");
 		for (const struct command *c = command->subcommands; c->name; c++)
 			printf("  %-12s %s\n", c->name, c->summary);
-		printf("\n\"%s SUBCOMMAND --help\" tells more.\n", cli->name);
+		printf("\n\"%s SUBCOMMAND --help\" shows the details.\n", cli->name);
 	}
 	rows_own(command, own);
 	options_help(own, help, sizeof help);
@@ -238,7 +238,7 @@ static void help_print(const struct cli *cli)
 	       command->exits ? command->exits
 	       : command->two_means_off
 		       ? "0 read (one target: on), 2 one target is off, 1 anything else"
-		       : "0 all done and proven, 1 something was not, 2 wrong use or "
+		       : "0 success, 1 something failed or could not be verified, 2 wrong use or "
 			 "configuration");
 	manual_print(cli);
 }

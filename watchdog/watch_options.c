@@ -32,13 +32,14 @@ static const struct option_row rows[] = {
 	  .list = given.devices, .count = &given.devices_count, .most = WATCH_CORE_DEVICES_MAX },
 	{ "timeout", 0, "SECONDS", "timeout of the devices", .number = &given.wish.timeout_s,
 	  .least = 1, .most = TIMEOUT_MOST_S },
-	{ "pretimeout", 0, "SECONDS", "panic so long before the timeout, for a kernel dump",
+	{ "pretimeout", 0, "SECONDS", "panic this long before the timeout, for a kernel dump",
 	  .number = &given.wish.pretimeout_s, .least = 1, .most = TIMEOUT_MOST_S },
 	{ "on-expiry", 0, "WHAT", "reboot, off, crash, or hardware: leave it to the devices",
 	  .choice = &given.expiry, .words = "reboot|off|crash|hardware" },
-	{ "accept-nowayout", 0, NULL, "take devices that cannot be stopped: an orderly stop resets",
+	{ "accept-nowayout", 0, NULL,
+	  "accept devices that cannot be disarmed: stopping watchdogd then resets the machine",
 	  .flag = &given.wish.accept_nowayout },
-	{ "accept-rounding", 0, NULL, "take a timeout that is not the one asked for",
+	{ "accept-rounding", 0, NULL, "accept a device that rounds the timeout",
 	  .flag = &given.wish.accept_rounding },
 	{ "standstill-clock", 0, "CLOCK",
 	  "clock that goes on while this machine is paused: a file with seconds since 1970, none, "
@@ -49,7 +50,7 @@ static const struct option_row rows[] = {
 	  .number = &given.group, .most = INT_MAX },
 	{ "priority", 0, "N", "real-time priority 1 to 99; 0: none", .number = &given.priority,
 	  .most = 99 },
-	{ "check", 0, NULL, "look at options and devices without opening one, and end",
+	{ "check", 0, NULL, "check options and devices without opening any, and exit",
 	  .flag = &given.check },
 	{ "help", 0, NULL, "this help", .flag = &given.help },
 	{ "version", 0, NULL, "version of watchdogd", .flag = &given.version },
@@ -71,7 +72,7 @@ void watch_options_help(char *out, size_t size)
 		 "\n"
 		 "%s"
 		 "\n"
-		 "Exit status: 0 ended in order, 1 failed, 2 wrong command line, 3 an earlier "
+		 "Exit status: 0 stopped cleanly, 1 failed, 2 wrong command line, 3 an earlier "
 		 "watchdogd "
 		 "died while\nclients relied on it: the machine is about to be reset.\n",
 		 help);

@@ -24,20 +24,22 @@ const struct command agent_commands[] = {
 	{ .name = "new",
 	  .args = "NAME",
 	  .summary = "write the skeleton of a fence agent, which builds and conforms as it is",
-	  .details = "NAME is fence_acme or acme. The skeleton drives a device that is a file; its "
-		     "author\nreplaces that step by step, and keeps conforming.",
+	  .details =
+		  "NAME is fence_acme or acme. The skeleton controls a simulated device in a "
+		  "file.\n"
+		  "Replace that part step by step, and test each step with holdfast agent conform.",
 	  .options = agent_new_options,
 	  .run = agent_new_command },
 	{ .name = "conform",
 	  .args = "AGENT [-- KEY=VALUE...]",
-	  .summary = "put a fence agent of any maker through all that its interface demands",
+	  .summary = "test any fence agent against the agent interface",
 	  .details =
 		  "AGENT is a path or the name of an installed agent; KEY=VALUE are the options "
 		  "of one\ndevice and one plug, as on the agent's stdin. Without them only "
 		  "metadata and input\nare checked. --timeout bounds each run of the "
 		  "agent. Each result is shown as soon as it is known.\nPasswords belong in "
 		  "--options-file: a command line can be read by others, and is kept by\nshells; "
-		  "the kit wipes its own as soon as it starts.",
+		  "this command wipes its own as soon as it starts.",
 	  .options = agent_conform_options,
 	  .complete = agents_complete,
 	  .run = agent_conform_command },

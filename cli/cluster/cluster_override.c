@@ -6,7 +6,8 @@
 #include "cli/cluster/cmd_cluster.h"
 
 const struct option_row cluster_override_options[] = {
-	{ "yes", 'y', NULL, "cut power without asking; it vouches for nothing",
+	{ "yes", 'y', NULL,
+	  "cut power without asking; nodes without a fence device still need your confirmation",
 	  .flag = &cli_given.yes },
 	{ .rows = options_timeout },
 	{ .rows = options_output },

@@ -29,7 +29,7 @@ static const char alphabet[32 + 1] = "0123456789abcdefghjkmnpqrstvwxyz";
 static const char *token_path;
 
 const struct option_row invitation_options[] = {
-	{ "token-file", 0, "FILE", "write the token there, and do not show it",
+	{ "token-file", 0, "FILE", "write the join token to this file instead of showing it",
 	  .text = &token_path },
 	{ 0 },
 };

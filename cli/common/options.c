@@ -13,7 +13,8 @@ const struct option_row options_always[] = {
 };
 
 const struct option_row options_output[] = {
-	{ "json", 'j', NULL, "one JSON object a line instead of text", .flag = &cli_given.json },
+	{ "json", 'j', NULL, "print one JSON object per line instead of text",
+	  .flag = &cli_given.json },
 	{ "color", 0, "WHEN", "always, never, or auto: on a terminal, unless NO_COLOR is set",
 	  .choice = &cli_given.colour, .words = "always|never|auto" },
 	{ "no-color", 0, NULL, "the same as --color=never", .choice = &cli_given.colour,
@@ -22,8 +23,8 @@ const struct option_row options_output[] = {
 };
 
 const struct option_row options_timeout[] = {
-	{ "timeout", 't', "SECONDS", "how long it may take", .seconds = &cli_given.timeout_ms,
-	  .least = 1, .most = TIMEOUT_MAX_MS },
+	{ "timeout", 't', "SECONDS", "give up after this many seconds",
+	  .seconds = &cli_given.timeout_ms, .least = 1, .most = TIMEOUT_MAX_MS },
 	{ 0 },
 };
 

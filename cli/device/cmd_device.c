@@ -9,7 +9,7 @@
 const struct command device_commands[] = {
 	{ .name = "check",
 	  .args = "FILE",
-	  .summary = "read a device profile critically, and try it on a recorded walk",
+	  .summary = "check a device profile for mistakes, and try it on a recorded walk",
 	  .details = "FILE is a profile as holdfast-device(5) describes it; WALK holds lines "
 		     "OID|TYPE|VALUE\n(.snmprec).",
 	  .options = device_check_options,

@@ -21,13 +21,12 @@ static const struct option_row options_status[] = {
 	{ .rows = options_config },
 	{ "timeout", 't', "SECONDS", "time for each target, retries and further levels included",
 	  .seconds = &cli_given.timeout_ms, .least = 1, .most = TIMEOUT_MAX_MS },
-	{ "parallel", 'p', "N", "agents at work at the same time, in total",
+	{ "parallel", 'p', "N", "how many agents may run at the same time",
 	  .number = &fence_given.parallel, .least = 1, .most = PARALLEL_MOST },
 	{ "all", 'a', NULL, "every target of the cluster file", .flag = &fence_given.all },
 	{ "dry-run", 'n', NULL, "show what would run, and run nothing",
 	  .flag = &fence_given.dry_run },
-	{ "progress", 0, NULL,
-	  "say what is waited for without a terminal too, a line for each change",
+	{ "progress", 0, NULL, "print progress even without a terminal, one line for each change",
 	  .flag = &cli_given.progress },
 	{ .rows = options_output },
 	{ 0 },
@@ -49,14 +48,13 @@ static const struct option_row options_test[] = {
 #define TARGETS_HELP "TARGET is a node of the cluster file, or a host list: node[1-64],db7."
 
 #define CONFIRM_HELP                                                                               \
-	"\nBefore --all, before this machine itself, and before an outlet that cuts another "      \
-	"target\n"                                                                                 \
-	"too, it asks; scripts give --yes."
+	"\nIt asks for confirmation with --all, for this machine itself, and for an outlet that\n" \
+	"also feeds another target. Scripts give --yes."
 
 const struct command fence_commands[] = {
 	{ .name = "agents",
 	  .args = "",
-	  .summary = "the fence agents installed here, and whether their metadata holds",
+	  .summary = "the fence agents installed here, and whether their metadata is valid",
 	  .options = options_output,
 	  .run = fence_agents_run },
 	{ .name = "list",
@@ -75,7 +73,8 @@ const struct command fence_commands[] = {
 	{ .name = "on",
 	  .args = "TARGET...",
 	  .summary = "turn targets on and prove it",
-	  .details = TARGETS_HELP "\nIt asks nothing; scripts may give --yes all the same.",
+	  .details = TARGETS_HELP
+	  "\nIt asks for no confirmation; --yes is accepted and has no effect.",
 	  .options = options_switch,
 	  .complete = fence_targets_complete,
 	  .run = fence_on_run },

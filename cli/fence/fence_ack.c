@@ -65,7 +65,7 @@ const struct option_row fence_ack_options[] = {
 	{ .rows = options_config },
 	{ "dir", 0, "DIR", "directory of the requests, as in dir= of the agent",
 	  .text = &given.dir },
-	{ "cancel", 0, NULL, "say that it cannot be done; the agent fails at once",
+	{ "cancel", 0, NULL, "report that the machine cannot be switched; the agent fails at once",
 	  .flag = &given.cancel },
 	{ .rows = options_output },
 	{ 0 },

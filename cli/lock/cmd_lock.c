@@ -32,14 +32,14 @@ static void run_complete(const struct cli *cli)
 const struct command lock_commands[] = {
 	{ .name = "status",
 	  .args = "",
-	  .summary = "what this node's lockd says: lease, watchdog, disks, other nodes",
+	  .summary = "show the state of this node's lockd: lease, watchdog, disks, other nodes",
 	  .options = options_record,
 	  .exits = "0 this node is active on all its disks, 1 it is not, or it was ejected,\nor "
 		   "lockd does not answer, 2 wrong use",
 	  .run = lock_status_command },
 	{ .name = "claim",
 	  .args = "--epoch N [VALUE]",
-	  .summary = "claim the cluster lock: may this node and its members go on?",
+	  .summary = "claim the cluster lock, which decides which nodes continue after a split",
 	  .details =
 		  "For each epoch one claim is granted, ever, to one node; the same claim may be "
 		  "repeated.\nVALUE is stored with it, up to 200 bytes.",
@@ -48,9 +48,9 @@ const struct command lock_commands[] = {
 	  .run = lock_claim_command },
 	{ .name = "record",
 	  .args = "",
-	  .summary = "what the cluster lock has decided last, read from the disks",
+	  .summary = "read the cluster lock's latest decision from the disks",
 	  .options = options_record,
-	  .exits = "0 read, 1 not, or not known, 2 wrong use",
+	  .exits = "0 read, 1 it cannot be read or is unknown, 2 wrong use",
 	  .run = lock_record_command },
 	{ .name = "run",
 	  .args = "NAME -- COMMAND [ARGUMENT]...",
@@ -64,11 +64,11 @@ const struct command lock_commands[] = {
 	  .options = lock_run_options,
 	  .takes_command = 1,
 	  .complete = run_complete,
-	  .exits =
-		  "that of COMMAND, 128 and the number of the signal that ended it, or\n"
-		  "120 the lock was not got, 121 it was lost and COMMAND ended, 122 lockd does not "
-		  "run,\nor was gone and COMMAND ended, 125 wrong use or a fault of this program, "
-		  "126 COMMAND\ncannot be run, 127 it is not there",
+	  .exits = "that of COMMAND, 128 and the number of the signal that ended it, or\n"
+		   "120 the lock was not acquired, 121 it was lost and COMMAND ended, 122 lockd "
+		   "does not "
+		   "run,\nor was gone and COMMAND ended, 125 wrong use or a fault of this program, "
+		   "126 COMMAND\ncannot be run, 127 it is not there",
 	  .usage_exit = LOCK_EXIT_FAILED,
 	  .run = lock_run_command },
 	{ .name = "list",
@@ -76,22 +76,23 @@ const struct command lock_commands[] = {
 	  .summary = "the named locks: who holds them, since when, and what becomes of the holder",
 	  .options = options_output,
 	  .complete = lock_names_complete,
-	  .exits = "0 listed, 1 not, or not all of the NAMEs are there, 2 wrong use",
+	  .exits = "0 listed, 1 failed, or a NAME does not exist, 2 wrong use",
 	  .run = lock_list_command },
 	{ .name = "show",
 	  .args = "NAME...",
 	  .summary = "all that is known of a named lock",
 	  .options = options_output,
 	  .complete = lock_names_complete,
-	  .exits = "0 shown, 1 not, or not all of the NAMEs are there, 2 wrong use",
+	  .exits = "0 shown, 1 failed, or a NAME does not exist, 2 wrong use",
 	  .run = lock_show_command },
 	{ .name = "break",
 	  .args = "NAME",
-	  .summary = "free a lock whose holder is over",
-	  .details =
-		  "Refused while its holder lives, or is yet to be proven over. Where nothing can "
-		  "prove it\n(a holder without a watchdog), it offers to fence the holder. Failing "
-		  "that, it asks for\nthe name to be typed, by which you vouch for its end.",
+	  .summary = "free a lock whose holder is dead",
+	  .details = "Refused while the holder is alive, or not yet proven stopped. If nothing can "
+		     "prove that\n"
+		     "(a holder without a watchdog), the command offers to fence the holder. "
+		     "Failing that, you\n"
+		     "confirm that the holder has stopped by typing the name.",
 	  .options = options_break,
 	  .complete = lock_names_complete,
 	  .exits = "0 it is free, 1 it is not, or that is not known, 2 wrong use",

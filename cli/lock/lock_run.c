@@ -620,15 +620,17 @@ struct lock_run_given lock_run_given = { .wait_ms = UINT32_MAX };
 
 const struct option_row lock_run_options[] = {
 	{ "wait", 0, "SECONDS",
-	  "wait for the lock so long, 0: not at all; default: until got; never for a package",
+	  "how long to wait for the lock, 0: not at all; default: forever, but never for a "
+	  "package's lock",
 	  .seconds = &lock_run_given.wait_ms, .most = TIMEOUT_MAX_MS },
 	{ "device", 0, "PATH",
-	  "a block device that the lock protects: it is free only when nothing uses that; repeat "
-	  "it for each",
+	  "a block device that the lock protects: the lock is released only when nothing uses the "
+	  "device; may be repeated",
 	  .list = lock_run_given.devices, .count = &lock_run_given.devices_count,
 	  .most = LOCK_DEVICES_MAX },
 	{ "no-cgroup", 0, NULL,
-	  "run the command without a control group of its own, and with less certainty",
+	  "run the command without a control group of its own, so some of its processes may be "
+	  "missed",
 	  .flag = &lock_run_given.no_cgroup },
 	{ 0 },
 };

@@ -89,7 +89,8 @@ static const struct option_row options_clear[] = {
 
 static const struct option_row options_preempt[] = {
 	{ .rows = options_type },
-	{ "abort", 0, NULL, "PREEMPT AND ABORT: what the other one has under way is aborted too",
+	{ "abort", 0, NULL,
+	  "PREEMPT AND ABORT: also abort the commands that the ejected node has in flight",
 	  .flag = &pr_given.aborts },
 	{ .rows = options_clear },
 	{ 0 },
@@ -140,13 +141,15 @@ const struct command pr_commands[] = {
 	{ .name = "preempt",
 	  .args = "--key KEY DISK VICTIM",
 	  .summary = "eject another key, and take its reservation if it holds it",
-	  .details = "Without --for-real it shows whom it would hit, and does nothing.",
+	  .details =
+		  "Without --for-real it shows which keys would be removed, and changes nothing.",
 	  .options = options_preempt,
 	  .run = pr_preempt_command },
 	{ .name = "clear",
 	  .args = "--key KEY DISK",
 	  .summary = "remove all keys and the reservation",
-	  .details = "Without --for-real it shows whom it would hit, and does nothing.",
+	  .details =
+		  "Without --for-real it shows which keys would be removed, and changes nothing.",
 	  .options = options_clear,
 	  .run = pr_clear_command },
 	{ .name = NULL },

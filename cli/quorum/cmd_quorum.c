@@ -10,7 +10,7 @@ const struct command quorum_commands[] = {
 	{ .name = "explain",
 	  .args = "[FILE]",
 	  .summary =
-		  "every single and double failure and every split: who goes on, why, and how soon",
+		  "for each single or double failure and each split: who survives, why, how soon",
 	  .details = "Without FILE: the configuration in force. Nothing is changed, and no node is "
 		     "asked.",
 	  .options = quorum_explain_options,

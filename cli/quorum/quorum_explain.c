@@ -17,7 +17,8 @@ enum {
 static int lists_all;
 
 const struct option_row quorum_explain_options[] = {
-	{ "all", 'a', NULL, "with more than five nodes: also the splits that are alike",
+	{ "all", 'a', NULL,
+	  "with more than five nodes: also list splits that have the same outcome",
 	  .flag = &lists_all },
 	{ .rows = options_output },
 	{ 0 },

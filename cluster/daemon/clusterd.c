@@ -56,7 +56,7 @@ static const struct option_row rows[] = {
 	  .flag = &given.halted },
 	{ "priority", 0, "N", "real-time priority; 0: none", .number = &given.priority,
 	  .most = 99 },
-	{ "watchdog-timeout", 0, NULL, "print the --timeout for watchdogd, or \"none\", and end",
+	{ "watchdog-timeout", 0, NULL, "print the --timeout for watchdogd, or \"none\", and exit",
 	  .flag = &given.watchdog_timeout },
 	{ "help", 'h', NULL, "this help", .flag = &given.help },
 	{ "version", 'V', NULL, "version of clusterd", .flag = &given.version },
@@ -369,7 +369,7 @@ static void help(void)
 	options_help(rows, text, sizeof text);
 	printf("Usage: clusterd [OPTION]...\n\n"
 	       "Make this machine a node of its cluster: heartbeats, views, the lease, fencing of "
-	       "the lost.\n"
+	       "lost nodes.\n"
 	       "holdfast cluster create makes a cluster.\n\n"
 	       "Options:\n%s\nManual: man clusterd\n",
 	       text);

@@ -46,11 +46,12 @@ static const struct option_row rows[] = {
 	  .least = 1, .most = NODES_MAX },
 	{ "name", 0, "NAME", "this node's name; default: the host's", .text = &given.name },
 	{ "expiry", 0, "locks|node",
-	  "the end of the lease resets this machine only when a lock that rested on it could not "
-	  "be ended, or always",
+	  "when the lease expires, reset this machine only if a lock's command cannot be stopped "
+	  "(locks), or always (node)",
 	  .choice = &given.expiry, .words = "locks|node" },
 	{ "watchdog", 0, "required|off",
-	  "off: nothing stands behind the lease; pills that end this node are declined",
+	  "off: no watchdog enforces the lease, and poison pills that would reset this node are "
+	  "declined",
 	  .choice = &given.watchdog, .words = "off|required" },
 	{ "watchdog-proof", 0, NULL,
 	  "others may count on the watchdog even if this is a virtual machine, or it is softdog",
@@ -61,13 +62,13 @@ static const struct option_row rows[] = {
 	  .ms = &given.io_timeout_ms, .least = 1, .most = TIMEOUT_MOST_MS },
 	{ "member-timeout", 0, "TIME", "a node silent for longer is suspect",
 	  .ms = &given.member_timeout_ms, .least = 1, .most = TIMEOUT_MOST_MS },
-	{ "lease", 0, "TIME", "how long a node counts after its last good round",
+	{ "lease", 0, "TIME", "how long a node's lease lasts after its last successful heartbeat",
 	  .ms = &given.lease_ms, .least = WATCH_DEADLINE_MIN_MS, .most = TIMEOUT_MOST_MS },
 	{ "drain", 0, "TIME", "how long a write of a dead machine may still take to land",
 	  .ms = &given.drain_ms, .most = TIMEOUT_MOST_MS },
 	{ "state", 0, "DIR", "where the last incarnation is kept", .text = &given.state_dir },
 	{ "run-dir", 0, "DIR",
-	  "where the lock of this slot lies; the same for every lockd of a machine",
+	  "directory of this slot's lock file; the same for every lockd of a machine",
 	  .text = &given.run_dir },
 	{ "socket", 0, "PATH",
 	  "where clients connect; default: $HOLDFAST_LOCKD_SOCKET, or " LOCKD_SOCKET_PATH,
@@ -81,10 +82,10 @@ static const struct option_row rows[] = {
 	  .number = &given.nexus, .least = NEXUS_LOCKD, .most = NEXUS_LOCKD_LAST },
 	{ "priority", 0, "N", "real-time priority 1 to 99; 0: none", .number = &given.priority,
 	  .most = 99 },
-	{ "free", 0, NULL, "only free the block devices that follow of all that uses them",
+	{ "free", 0, NULL, "stop everything that uses the given block devices, and exit",
 	  .flag = &given.frees },
 	{ "by-hand", 0, "take|check|release",
-	  "only do this to the data disks of the lock that follows, without any decision",
+	  "take, check or release the data disks of LOCK without asking the cluster, and exit",
 	  .text = &given.by_hand },
 	{ "trust-disks", 0, NULL, "with --by-hand: also take a disk that shows no key of the lock",
 	  .flag = &given.trusts_ids },
@@ -110,7 +111,7 @@ void lockd_options_help(FILE *file)
 		"%s"
 		"\n"
 		"A TIME is in milliseconds, or has a unit: 250ms, 10s.\n"
-		"Exit status: 0 stopped in order, 1 a fault, 2 wrong options or disks.\n",
+		"Exit status: 0 stopped cleanly, 1 a fault, 2 wrong options or disks.\n",
 		help);
 }
 

@@ -31,13 +31,14 @@ static struct {
 } given = { .folder = "/var/lib/holdfast-arbiter", .port = CLUSTER_SERVER_PORT };
 
 static const struct option_row rows[] = {
-	{ "folder", 0, "PATH", "has a file for each cluster; its owner is the user to run as",
+	{ "folder", 0, "PATH", "directory with a file for each cluster; arbiterd runs as its owner",
 	  .text = &given.folder },
-	{ "listen", 0, "ADDRESS", "only at this address, in numbers", .text = &given.address },
+	{ "listen", 0, "ADDRESS", "listen only on this numeric IP address",
+	  .text = &given.address },
 	{ "port", 0, "N", "the TCP port; 0 takes a free one", .number = &given.port,
 	  .most = 65535 },
-	{ "socket", 0, "PATH", "where holdfast arbiter finds it", .text = &given.socket },
-	{ "adopt", 0, NULL, "take over files that were moved here, and end; see the manual first",
+	{ "socket", 0, "PATH", "the socket for holdfast arbiter", .text = &given.socket },
+	{ "adopt", 0, NULL, "take over files that were moved here, and exit; see the manual first",
 	  .flag = &given.adopts },
 	{ "help", 0, NULL, "this text", .flag = &given.help },
 	{ "version", 0, NULL, "the version", .flag = &given.version },
