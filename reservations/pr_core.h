@@ -105,7 +105,7 @@ enum pr_outcome {
 	X(PATH_BLOCKED, "path-blocked", "a path is registered with a key that is not ours")        \
 	X(KEY_GONE, "key-gone", "our key is not on the unit")                                      \
 	X(SESSION_LOST, "session-lost", "our key is on the unit, but no path of ours carries it")  \
-	X(NOT_ADMITTED, "not-admitted", "no admission, or one from before the ejection (S10)")     \
+	X(NOT_ADMITTED, "not-admitted", "no admission, or one from before the ejection")           \
 	X(NOT_JOINED, "not-joined", "this node has not joined")                                    \
 	X(WRONG_KEY, "wrong-key", "the key to be ejected is our own, or none")                     \
 	X(BUSY, "busy", "another job is under way")                                                \

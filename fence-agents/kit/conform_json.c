@@ -109,10 +109,10 @@ static const char *contradiction(const json_t *object, const char *action, int s
 		return "\"state\" contradicts the exit status";
 	if (strcmp(action, "off") == 0 && ok &&
 	    !json_is_true(json_object_get(object, "off_proven")))
-		return "off worked, but \"off_proven\" is false (rule S1)";
+		return "off worked, but \"off_proven\" is false";
 	if (strcmp(action, "reboot") == 0 && ok &&
 	    !json_is_true(json_object_get(object, "off_proven")))
-		return "reboot worked, but \"off_proven\" is false: was the power cut? (rule S1)";
+		return "reboot worked, but \"off_proven\" is false: was the power cut?";
 	return NULL;
 }
 
