@@ -43,6 +43,12 @@ int ip_address_same(const union ip_address *a, const union ip_address *b);
 /* Bind a socket to the device that has this name now. Returns 0, or -1 with errno. */
 int socket_follow(int fd, const char *interface);
 
+/* setsockopt() for an int. */
+int option_set(int fd, int level, int name, int value);
+
+/* A raw ICMP socket that gets only the echoes with this token. Returns it, or -1 with errno. */
+int echo_socket_open(bool is_v6, uint64_t token);
+
 /* The address of a node on a heartbeat subnet. */
 const union ip_address *udp_address(unsigned node, unsigned channel);
 

@@ -28,7 +28,7 @@ int echo_is_reply(const uint8_t *data, size_t bytes, int is_v6, uint64_t token)
 	size_t header = is_v6 || !bytes ? 0 : (size_t)(data[0] & 15) * 4;
 	struct bytes_in in;
 
-	if (bytes != header + ECHO_BYTES || data[header] != (is_v6 ? V6_REPLY : V4_REPLY))
+	if (bytes < header + ECHO_BYTES || data[header] != (is_v6 ? V6_REPLY : V4_REPLY))
 		return 0;
 	in = bytes_in(data + header + ECHO_TOKEN_AT, 8);
 	return bytes_get64(&in) == token;

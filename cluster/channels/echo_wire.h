@@ -2,7 +2,8 @@
  *
  * echo_wire.h - ICMP echoes (RFC 792, RFC 4443), as raw sockets take and give them.
  *
- * Caller: interface_io.c. A random token tells its echoes from those of other programs.
+ * Callers: interface_io.c, mtu_io.c. A random token tells their echoes from those of other programs.
+ * An echo may be padded with zeros.
  *
  * Pure: no I/O, no clock, no allocation.
  */

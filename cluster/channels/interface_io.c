@@ -54,8 +54,9 @@ static const struct {
 struct interface {
 	const char *ip;
 	union ip_address address;
-	char name[IFNAMSIZ]; /* "": not known */
-	int fd;		     /* for ICMP; -1: it polls no target */
+	char name[IFNAMSIZ];		   /* "": not known */
+	char subnet[INET6_ADDRSTRLEN + 4]; /* likewise */
+	int fd;				   /* for ICMP; -1: it polls no target */
 	int has_targets;
 	enum verdict verdict;
 };
@@ -224,15 +225,35 @@ enum interface_reach interface_reach(const char *name)
 
 /* ---- the beginning ---- */
 
+/* As Serviceguard names a subnet: 10.0.1.0, or fd00:1::/64. */
+static void subnet_name(struct interface *it, const union ip_address *mask)
+{
+	union ip_address subnet = it->address;
+	unsigned bits = 0;
+
+	if (!is_v6(&subnet))
+		subnet.v4.sin_addr.s_addr &= mask->v4.sin_addr.s_addr;
+	for (size_t i = 0; is_v6(&subnet) && i < sizeof subnet.v6.sin6_addr; i++) {
+		subnet.v6.sin6_addr.s6_addr[i] &= mask->v6.sin6_addr.s6_addr[i];
+		bits += (unsigned)__builtin_popcount(mask->v6.sin6_addr.s6_addr[i]);
+	}
+	uv_ip_name(&subnet.any, it->subnet, sizeof it->subnet);
+	if (bits)
+		snprintf(strchr(it->subnet, '\0'), sizeof "/128", "/%hhu", (unsigned char)bits);
+}
+
 static void interface_add(const struct cluster_address *conf, const struct ifaddrs *all)
 {
 	struct interface *it = &polling.interfaces[polling.count++];
 	const char *name = conf->interface;
 
 	*it = (struct interface){ .ip = conf->ip, .address = ip_address_of(conf->ip, 0), .fd = -1 };
-	for (; all && !name; all = all->ifa_next)
-		if (all->ifa_addr && ip_address_same(&it->address, (const void *)all->ifa_addr))
-			name = all->ifa_name;
+	for (; all && !it->subnet[0]; all = all->ifa_next) {
+		if (!all->ifa_addr || !ip_address_same(&it->address, (const void *)all->ifa_addr))
+			continue;
+		name = name ?: all->ifa_name;
+		subnet_name(it, (const void *)all->ifa_netmask);
+	}
 	if (name) /* without the label of an alias */
 		snprintf(it->name, sizeof it->name, "%.*s", (int)strcspn(name, ":"), name);
 }
@@ -273,19 +294,23 @@ static struct interface *interface_in(const char *subnet)
 }
 
 /* A raw socket gets all ICMP of the machine. Any user can cause enough of that to crowd out our answers. */
-static void others_filter(int fd, int is_v6)
+int echo_socket_open(bool is_v6, uint64_t token)
 {
+	const int fd = socket(is_v6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
+			      is_v6 ? (int)IPPROTO_ICMPV6 : (int)IPPROTO_ICMP);
 	uint8_t echo[ECHO_BYTES];
-	uint32_t token;
+	uint32_t head;
 
-	echo_out(echo, is_v6, polling.token);
-	memcpy(&token, echo + ECHO_TOKEN_AT, sizeof token);
+	if (fd < 0)
+		return -1;
+	echo_out(echo, is_v6, token);
+	memcpy(&head, echo + ECHO_TOKEN_AT, sizeof head);
 
 	struct sock_filter code[] = {
 		/* X is the length of the header of IP. */
 		BPF_STMT(is_v6 ? BPF_LDX | BPF_IMM : BPF_LDX | BPF_B | BPF_MSH, 0),
 		BPF_STMT(BPF_LD | BPF_W | BPF_IND, ECHO_TOKEN_AT),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohl(token), 0, 1),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohl(head), 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
@@ -293,6 +318,7 @@ static void others_filter(int fd, int is_v6)
 	setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER,
 		   &(struct sock_fprog){ sizeof code / sizeof *code, code },
 		   sizeof(struct sock_fprog));
+	return fd;
 }
 
 static void target_add(struct target *target, const struct cluster_target *conf)
@@ -303,15 +329,12 @@ static void target_add(struct target *target, const struct cluster_target *conf)
 	if (!it || it->fd >= 0)
 		return;
 	it->has_targets = 1;
-	it->fd = socket(it->address.any.sa_family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC,
-			is_v6(&it->address) ? (int)IPPROTO_ICMPV6 : (int)IPPROTO_ICMP);
+	it->fd = echo_socket_open(is_v6(&it->address), polling.token);
 	if (it->fd < 0) {
 		daemon_log(DAEMON_WARN, "POLLING_TARGET %s: %s; run clusterd with CAP_NET_RAW",
 			   conf->ip, strerror(errno));
 		target->through = NULL;
-		return;
 	}
-	others_filter(it->fd, is_v6(&it->address));
 }
 
 static int begin(struct clusterd *daemon, struct err *err)
@@ -352,9 +375,10 @@ static void status_add(struct clusterd *daemon, json_t *status)
 					  "silent", target->missed > POLLS_MISSED));
 		}
 		json_array_append_new(
-			all, json_pack("{ssssssss++so}", "name", name_of(it), "address", it->ip,
+			all, json_pack("{ssssssss++soss*}", "name", name_of(it), "address", it->ip,
 				       "state", verdicts[it->verdict].state, "why", name_of(it),
-				       " ", verdicts[it->verdict].why, "targets", targets));
+				       " ", verdicts[it->verdict].why, "targets", targets, "subnet",
+				       it->subnet[0] ? it->subnet : nullptr));
 	}
 	json_object_set_new(status, "interfaces", all);
 }

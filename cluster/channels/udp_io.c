@@ -162,7 +162,7 @@ static void socket_tune(int fd)
 		setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof(int));
 }
 
-static int option_set(int fd, int level, int name, int value)
+int option_set(int fd, int level, int name, int value)
 {
 	return setsockopt(fd, level, name, &value, sizeof value);
 }

@@ -27,6 +27,7 @@
 	X(netstore)	/* stores/netstore_io.c */ \
 	X(disk_channel)	/* channels/disk_channel_io.c */ \
 	X(interface)	/* channels/interface_io.c */ \
+	X(mtu)		/* channels/mtu_io.c */ \
 	X(addresses)	/* addresses/addresses_io.c */ \
 	X(connections)	/* addresses/connections_io.c */ \
 	X(remote)	/* remote/remote_io.c */ \

@@ -142,6 +142,8 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 @test "a forged path MTU makes no fragments, and the loss of large packets costs only a vote" {
 	local lan text
 	cluster 2 --bmc --set 'MEMBER_TIMEOUT 4s'
+	# The kernel would answer the probes of b in fragments.
+	on a iptables -A INPUT -p icmp -j DROP
 	for lan in 1 2; do on a ip route add "10.13.$lan.2" dev "eth$lan" mtu lock 552; done
 	on b iptables -A INPUT -p udp -m length --length 1000: -j DROP
 	text=$({ cat "$NODES/cluster.conf" && printf '# %0100d\n' {1..20}; } | jq -Rs .)
@@ -151,6 +153,15 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 	[[ $(on a nstat -asz IpFragCreates) =~ IpFragCreates\ +0\  ]]
 	on b iptables -F
 	await a '.replicas == ["a", "b"]'
+}
+
+@test "a network that drops large packets is shown with its MTU, in IPv4 and IPv6" {
+	member=1s two --ipv6
+	on b iptables -A INPUT -m length --length 1451: -j DROP
+	on b ip6tables -A INPUT -m length --length 1401: -j DROP
+	await a '[.mtu_faults[] | [.channel, .node, .mtu, .expected]] == [["lan1", "b", 1450, 1500], ["lan2", "b", 1400, 1500]]'
+	on b iptables -F
+	await a '[.mtu_faults[].channel] == ["lan2"]'
 }
 
 @test "a quiet cluster sends what the formula says" {
