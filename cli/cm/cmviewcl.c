@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * cmviewcl.c - show the state of the cluster, its nodes and its packages.
+ *
+ * The facts and their judgement are those of `holdfast status` (cli/status/survey.h), in Serviceguard's words. The
+ * subjects that only root can query, or that may wait for a disk, are left out: lockd, watchdogd and fence devices.
  */
 #include <fnmatch.h>
 #include <sys/param.h>
@@ -8,10 +11,8 @@
 #include "cli/cluster/draft.h"
 #include "cli/cm/commands.h"
 #include "cli/cm/view_packages.h"
-#include "cluster/client/clusterd_client_io.h"
 #include "failover/package_wire.h"
 
-enum { ANSWER_MS = 20000 };
 enum { FORMAT_TABLE, FORMAT_LINE, FORMAT_JSON };
 enum { PART_CLUSTER = 1, PART_NODE = 2, PART_PACKAGE = 4, PART_ALL = 7, LIMITS_MAX = 8 };
 
@@ -38,34 +39,13 @@ static const struct option_row options[] = {
 	{ 0 },
 };
 
-struct survey {
-	struct admin *admin; /* its status is that of a node with quorum, if there is one */
-	struct cluster_file applied;
-	json_t *own[VIEW_SLOTS]; /* what each node says of itself; NULL: it is silent */
-};
-
 /* ---- the facts, in Serviceguard's words ---- */
 
-static void nodes_ask(struct survey *survey)
+static const char *node_state(const struct survey *survey, const char *name, const char **status)
 {
-	struct admin *admin = survey->admin;
-	json_t *answers = clusterd_ask_all(admin->status, "status", ANSWER_MS);
-
-	FOR_EACH_NODE (n, admin->nodes) {
-		survey->own[n] = json_incref(json_object_get(answers, admin->names[n]));
-		if (member_is_true(admin->status, "quorate") ||
-		    !member_is_true(survey->own[n], "quorate"))
-			continue;
-		json_decref(admin->status);
-		admin->status = json_incref(survey->own[n]);
-	}
-	json_decref(answers);
-}
-
-static const char *node_state(const struct survey *survey, unsigned n, const char **status)
-{
-	const json_t *seen = admin_node(survey->admin, n), *own = survey->own[n];
-	int is_quorate = member_is_true(survey->admin->status, "quorate");
+	const json_t *seen = member_named(survey->cluster, "nodes", name);
+	const json_t *own = json_object_get(survey->reports, name);
+	const bool is_quorate = member_is_true(survey->cluster, "quorate");
 
 	*status = "up";
 	if (is_quorate && member_is(seen, "state", "member"))
@@ -83,62 +63,49 @@ static const char *node_state(const struct survey *survey, unsigned n, const cha
 		       : "halted";
 }
 
-/* The best that the node hears of any peer on a channel. Alone it cannot tell. */
-static const char *channel_status(const json_t *own, unsigned channel)
+static void interface_add(json_t *node, const json_t *own, const struct cluster_address *address,
+			  bool is_heartbeat)
 {
-	const char *status = json_array_size(json_object_get(own, "members")) > 1 &&
-					     member_is_true(own, "quorate")
-				     ? "down"
-				     : "unknown";
-	json_t *peer;
-	size_t i;
-
-	json_array_foreach (json_object_get(own, "nodes"), i, peer) {
-		const json_t *it = json_array_get(json_object_get(peer, "channels"), channel);
-
-		if (member_is(it, "state", "up") ||
-		    (member_is(it, "state", "degraded") && member_is_true(peer, "just_met")))
-			return "up";
-		if (member_is(it, "state", "degraded"))
-			status = "degraded";
-	}
-	return status;
-}
-
-static json_t *interface_json(const json_t *own, const struct cluster_address *address,
-			      unsigned channel)
-{
-	const char *name = address->interface, *status = channel_status(own, channel);
-	json_t *it;
+	const json_t *reported = nullptr, *it;
+	const char *name, *status, *subnet;
 	size_t i;
 
 	json_array_foreach (json_object_get(own, "interfaces"), i, it) {
-		if (!member_is(it, "address", address->ip ?: ""))
-			continue;
-		if (!name && member_text(it, "name")[0])
-			name = member_text(it, "name");
-		if (strcmp(status, "unknown") == 0)
-			status = member_text(it, "state");
+		if (member_is(it, "address", address->ip))
+			reported = it;
 	}
-	return json_pack("{s:o, s:s, s:s*, s:b}", "name",
-			 name ? json_string(name) : json_sprintf("lan%u", channel + 1), "status",
-			 status, "ip_address", address->ip, "heartbeat", 1);
+	name = reported ? member_text(reported, "name") : address->interface;
+	status = reported ? member_text(reported, "state") : "unknown";
+	subnet = member_text(reported, "subnet");
+	json_array_append_new(
+		json_object_get(node, "interface"),
+		json_pack("{s:o, s:s, s:s, s:s, s:b}", "name",
+			  name ? json_string(name)
+			       : json_sprintf("lan%zu", member_count(node, "interface") + 1),
+			  "status", status, "type", "primary", "ip_address", address->ip,
+			  "heartbeat", is_heartbeat));
+	if (subnet[0] && !member_named(node, "subnet", subnet))
+		json_array_append_new(json_object_get(node, "subnet"),
+				      json_pack("{s:s, s:s}", "name", subnet, "status", status));
 }
 
-static json_t *interfaces_json(const struct survey *survey, unsigned n)
+static void interfaces_add(json_t *node, const struct survey *survey,
+			   const struct cluster_conf *conf, const struct cluster_node *it)
 {
-	const struct cluster_conf *conf = &survey->applied.conf;
-	const struct cluster_node *node = &conf->nodes[n];
-	json_t *all = json_array();
+	const json_t *own = json_object_get(survey->reports, it->name);
+	const json_t *serial = survey_row(survey, "channel", "serial");
 
 	for (unsigned c = 0; c < conf->heartbeats_count; c++)
-		json_array_append_new(all, interface_json(survey->own[n], &node->heartbeats[c], c));
-	if (node->serial)
-		json_array_append_new(
-			all, json_pack("{s:s, s:s, s:b}", "name", node->serial, "status",
-				       channel_status(survey->own[n], conf->heartbeats_count),
-				       "heartbeat", 1));
-	return all;
+		interface_add(node, own, &it->heartbeats[c], true);
+	for (unsigned s = 0; s < it->stationary_count; s++)
+		interface_add(node, own, &it->stationary[s], false);
+	if (it->serial)
+		json_array_append_new(json_object_get(node, "interface"),
+				      json_pack("{s:s, s:s, s:b}", "name", it->serial, "status",
+						!serial || member_is(serial, "state", "idle")
+							? "unknown"
+							: member_text(serial, "state"),
+						"heartbeat", true));
 }
 
 static json_t *arbiters_json(const json_t *own, int of_disks)
@@ -155,17 +122,6 @@ static json_t *arbiters_json(const json_t *own, int of_disks)
 	return all;
 }
 
-static json_t *node_json(const struct survey *survey, unsigned n)
-{
-	const char *status, *state = node_state(survey, n, &status);
-
-	return json_pack("{s:s, s:s, s:s, s:i, s:b, s:o, s:o, s:o}", "name",
-			 survey->admin->names[n], "status", status, "state", state, "id", (int)n,
-			 "replica", member_is_true(admin_node(survey->admin, n), "replica"),
-			 "cluster_lock", arbiters_json(survey->own[n], 1), "quorum_server",
-			 arbiters_json(survey->own[n], 0), "interface", interfaces_json(survey, n));
-}
-
 static int is_all_up(json_t *object)
 {
 	int is_up = member_is(object, "status", "up");
@@ -179,43 +135,76 @@ static int is_all_up(json_t *object)
 	return is_up;
 }
 
-/* *is_unsure: there is no quorum, and some node is unknown. */
-static json_t *cluster_json(const struct survey *survey, nodes_t shown, int *is_unsure)
+static json_t *node_json(const struct survey *survey, const struct cluster_conf *conf, unsigned n)
 {
-	const json_t *seen = survey->admin->status;
-	int is_up = member_is_true(seen, "quorate"), is_well = 1, is_starting = 0, is_unknown = 0;
+	const char *name = conf->nodes[n].name;
+	const char *status, *state = node_state(survey, name, &status);
+	const json_t *own = json_object_get(survey->reports, name);
+	json_t *node = json_pack(
+		"{s:s, s:s, s:s, s:i, s:b, s:o, s:o, s:[], s:[]}", "name", name, "status", status,
+		"state", state, "id", (int)n, "replica",
+		member_is_true(member_named(survey->cluster, "nodes", name), "replica"),
+		"cluster_lock", arbiters_json(own, 1), "quorum_server", arbiters_json(own, 0),
+		"interface", "subnet");
+	bool is_well;
+
+	interfaces_add(node, survey, conf, &conf->nodes[n]);
+	is_well = is_all_up(node) &&
+		  member_is(survey_row(survey, "node", name), "state", "member") &&
+		  member_is_true(survey->cluster, "quorate") &&
+		  !survey_row_has_fault(survey_row(survey, "node", name)) &&
+		  !survey_row_has_fault(survey_row(survey, "packaged", name));
+	object_put_text(survey->out, node, "summary",
+			is_well				  ? "ok"
+			: member_is(node, "status", "up") ? "degraded"
+							  : "critical");
+	return node;
+}
+
+static json_t *cluster_json(const struct survey *survey, const struct cluster_conf *conf,
+			    nodes_t shown)
+{
+	const json_t *seen = survey->cluster;
+	const bool is_up = member_is_true(seen, "quorate");
+	bool is_well = survey->level == SURVEY_OK, is_starting = false, is_unknown = false;
 	json_t *nodes = json_array();
 	const char *status;
 
-	FOR_EACH_NODE (n, survey->admin->nodes) {
-		json_t *node = node_json(survey, n);
-		const int is_whole = is_all_up(node) && member_is_true(node, "replica");
+	FOR_EACH_NODE (n, conf->node_set) {
+		json_auto_t *node = node_json(survey, conf, n);
 
-		json_object_set_new(node, "summary",
-				    json_string(is_whole			  ? "ok"
-						: member_is(node, "status", "up") ? "degraded"
-										  : "critical"));
-		is_well &= is_whole;
+		is_well &= member_is(node, "summary", "ok");
 		is_starting |= member_is(node, "state", "reforming");
 		is_unknown |= member_is(node, "state", "unknown");
 		if (nodes_have(shown, n))
 			json_array_append(nodes, node);
-		json_decref(node);
 	}
-	*is_unsure = !is_up && is_unknown;
 	status = is_starting ? "starting" : is_unknown ? "unknown" : "down";
-	return json_pack("{s:s, s:s, s:s, s:I, s:s*, s:o}", "name", member_text(seen, "cluster"),
-			 "status", is_up ? "up" : status, "summary",
-			 !is_up	   ? "critical"
-			 : is_well ? "ok"
-				   : "degraded",
+	/* Serviceguard gives times in microseconds. */
+	return json_pack("{s:s, s:s, s:s, s:I, s:s*, s:I, s:I, s:I, s:o}", "name",
+			 member_text(seen, "cluster"), "status", is_up ? "up" : status, "summary",
+			 !is_up || survey->level == SURVEY_DOWN ? "critical"
+			 : is_well				? "ok"
+								: "degraded",
 			 "incarnation", member_number(seen, "epoch"), "coordinator",
-			 is_up ? member_text(seen, "coordinator") : NULL, "node", nodes);
+			 is_up ? member_text(seen, "coordinator") : NULL, "member_timeout",
+			 conf->member_ms * 1000LL, "auto_start_timeout",
+			 conf->auto_start_ms * 1000LL, "network_polling_interval",
+			 conf->polling_ms * 1000LL, "node", nodes);
 }
 
 /* ---- -f line ---- */
 
-static void lines_show(struct output *out, const char *prefix, json_t *object)
+/* Scripts take each "name=" of a node, but for those of its interfaces and subnets, as the name of a node. */
+static const char *name_key(const char *list)
+{
+	if (strcmp(list, "cluster_lock") == 0)
+		return "lun";
+	return strcmp(list, "quorum_server") == 0 ? "host" : "name";
+}
+
+/* `list` is the member of which the object is an item. */
+static void lines_show(struct output *out, const char *prefix, const char *list, json_t *object)
 {
 	static const char of_status[] =
 		"@(status|state|summary|incarnation|coordinator|replica|owner|autorun|"
@@ -231,6 +220,9 @@ static void lines_show(struct output *out, const char *prefix, json_t *object)
 		if (strcmp(key, "ip_address") == 0 && json_is_string(value))
 			output_line(out, STYLE_PLAIN, "%s%s:%s|name=%s", prefix, key,
 				    json_string_value(value), json_string_value(value));
+		else if (strcmp(key, "name") == 0)
+			output_line(out, STYLE_PLAIN, "%s%s=%s", prefix, name_key(list),
+				    json_string_value(value));
 		else if (json_is_integer(value))
 			output_line(out, STYLE_PLAIN, "%s%s=%lld", prefix, key,
 				    json_integer_value(value));
@@ -245,7 +237,7 @@ static void lines_show(struct output *out, const char *prefix, json_t *object)
 		json_array_foreach (value, i, item) {
 			snprintf(inner, sizeof inner, "%s%s:%s|", prefix, key,
 				 member_text(item, "name"));
-			lines_show(out, inner, item);
+			lines_show(out, inner, key, item);
 		}
 	}
 }
@@ -324,42 +316,53 @@ static void table_show(struct admin *admin, const json_t *cluster)
 
 /* ---- what was asked for ---- */
 
-static int packages_add(struct admin *admin, json_t *cluster, int is_unsure)
+/* Adds those of the survey's packages to `chosen` that -p names, or all. */
+static int packages_choose(struct admin *admin, const struct survey *survey, json_t *chosen)
 {
-	const int are_shown = (given.parts & PART_PACKAGE) != 0;
-	json_t *survey = packages_named(admin, given.packages, given.packages_count), *all, *it;
-	int is_well = survey && !member_count(survey, "absent");
+	const bool are_needed = given.packages_count ||
+				(given.parts & PART_PACKAGE && given.parts != PART_ALL);
+	const bool may_exist = member_is_true(survey->cluster, "packages") ||
+			       (given.packages_count && packages_may_exist(survey->cluster));
+	struct err why = survey->packages_err;
+
+	if (may_exist && !member_is_true(survey->cluster, "quorate") &&
+	    !member_count(survey->packages, "packages") && !why.rc)
+		err_set(&why, RC_STATE, "see holdfast status", "no node with quorum answers");
+	else if (survey->packages)
+		why.rc = 0;
+	if (why.rc && are_needed) {
+		admin->err = why;
+		return why.rc;
+	}
+	if (why.rc)
+		cli_warn(admin->cli, "the packages are not known: %s", why.text);
+	if (!given.packages_count)
+		json_array_extend(chosen, json_object_get(survey->packages, "packages"));
+	for (unsigned i = 0; i < given.packages_count; i++)
+		if (json_array_append(chosen, (json_t *)member_named(survey->packages, "packages",
+								     given.packages[i])))
+			return ADMIN_FAIL(admin, RC_CONFIG, "see holdfast package list",
+					  "there is no package %s", given.packages[i]);
+	return 0;
+}
+
+static void packages_add(const struct survey *survey, const json_t *packages, json_t *cluster)
+{
+	const json_t *package;
 	size_t i;
 
-	if (!survey && (given.packages_count || (are_shown && given.parts != PART_ALL)))
-		return admin->err.rc;
-	if (!survey)
-		cli_warn(admin->cli, "the packages are not known: %s", admin->err.text);
-	packages_update(admin->status, survey);
-	/* The table has no column that depends on them. */
-	if (given.format == FORMAT_LINE || admin->cli->json)
-		packages_scripts_add(admin->status, survey);
-	all = view_packages(admin, survey, are_shown && (cm_given.is_verbose || admin->cli->json));
-	json_array_foreach (all, i, it) {
-		int is_chosen = !given.names_count;
+	json_array_foreach (packages, i, package) {
+		json_auto_t *it = view_package(survey, package,
+					       cm_given.is_verbose || survey->cli->json);
+		bool is_chosen = !given.names_count;
 
-		/* S1: the silent nodes may be a cluster, and run it. */
-		if (is_unsure && member_is(it, "state", "halted"))
-			json_object_update_new(it, json_pack("{s:s, s:s}", "status", "unknown",
-							     "state", "unknown"));
-		is_well &= !member_is(it, "state", "failed") && !member_is(it, "state", "blocked");
 		for (unsigned n = 0; n < given.names_count; n++)
 			is_chosen |= view_is_on(it, given.names[n]);
-		if (given.format == FORMAT_LINE && !admin->cli->json)
+		if (given.format == FORMAT_LINE && !survey->cli->json)
 			view_nest_by_resource(it);
-		if (is_chosen && are_shown)
+		if (is_chosen)
 			json_array_append(member_made(cluster, "package", json_array), it);
 	}
-	if (!is_well && member_is(cluster, "summary", "ok"))
-		object_put_text(&admin->out, cluster, "summary", "degraded");
-	json_decref(all);
-	json_decref(survey);
-	return 0;
 }
 
 static void cluster_show(struct admin *admin, json_t *cluster)
@@ -378,34 +381,50 @@ static void cluster_show(struct admin *admin, json_t *cluster)
 		shown = json_incref(cluster);
 	}
 	if (given.format == FORMAT_LINE)
-		lines_show(&admin->out, "", only ?: shown);
+		lines_show(&admin->out, "", "", only ?: shown);
 	else
 		table_show(admin, shown);
 	json_decref(shown);
 	output_object(&admin->out, json_incref(cluster));
 }
 
+static int survey_show(struct admin *admin, struct survey *survey, const struct cluster_conf *conf,
+		       nodes_t nodes)
+{
+	json_auto_t *packages = json_array(), *cluster = nullptr;
+
+	survey_cluster(survey);
+	if (!survey->cluster)
+		return ADMIN_FAIL(admin, RC_UNREACHABLE, "see holdfast status",
+				  "clusterd has stopped answering");
+	if (packages_choose(admin, survey, packages))
+		return admin->err.rc;
+	/* The table has no column that depends on the findings about packages. */
+	if (given.format == FORMAT_LINE || admin->cli->json)
+		survey_packages(survey, packages);
+	survey_links(survey);
+	cluster = cluster_json(survey, conf, nodes);
+	if (given.parts & PART_PACKAGE)
+		packages_add(survey, packages, cluster);
+	cluster_show(admin, cluster);
+	return 0;
+}
+
 static int view(struct admin *admin)
 {
-	struct survey survey = { .admin = admin };
-	json_t *cluster;
-	int rc = 0, is_unsure;
+	static struct cluster_file applied;
+	struct survey survey;
 	nodes_t chosen;
+	int rc;
 
-	if (draft_fetch(admin, &survey.applied, cm_given.cluster) || admin_look(admin) ||
+	if (draft_fetch(admin, &applied, cm_given.cluster) || admin_look(admin) ||
 	    admin_choose(admin, given.names, given.names_count,
 			 given.parts & PART_NODE || given.parts == PART_PACKAGE ? admin->nodes : 0,
 			 &chosen))
 		return admin->err.rc;
-	nodes_ask(&survey);
-	cluster = cluster_json(&survey, chosen, &is_unsure);
-	if (given.packages_count || member_is_true(admin->status, "packages"))
-		rc = packages_add(admin, cluster, is_unsure);
-	if (rc == 0)
-		cluster_show(admin, cluster);
-	json_decref(cluster);
-	FOR_EACH_NODE (n, admin->nodes)
-		json_decref(survey.own[n]);
+	survey_begin(&survey, admin->cli, &admin->out);
+	rc = survey_show(admin, &survey, &applied.conf, chosen);
+	json_decref(survey_end(&survey));
 	return rc;
 }
 

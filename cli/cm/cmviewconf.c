@@ -7,6 +7,7 @@
 #include "base/timing_cluster.h"
 #include "cli/cluster/draft.h"
 #include "cli/cm/commands.h"
+#include "cli/package/packages.h"
 
 static const char *path;
 
@@ -129,6 +130,36 @@ static void value_show(struct output *out, int indent, const char *key, json_t *
 	}
 }
 
+/* Packages are in the cluster's log, which only the daemons read. Scripts look for "package name:". */
+static void packages_show(struct admin *admin, json_t *all)
+{
+	json_auto_t *survey = nullptr;
+	json_t *it, *node;
+	size_t i, k;
+
+	if (admin_look(admin) == 0 && !packages_may_exist(admin->status))
+		return;
+	if (admin->status)
+		survey = packages_survey(admin->status, nullptr, &admin->err);
+	if (!survey)
+		cli_warn(admin->cli, "the packages are not known: %s", admin->err.text);
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		json_t *nodes = json_array();
+		json_auto_t *shown = json_pack(
+			"{s:s, s:s, s:o}", "package name:", member_text(it, "name"),
+			"package type:", member_text(it, "type"), "package node:", nodes);
+
+		json_array_foreach (json_object_get(it, "nodes"), k, node) {
+			if (!member_is_true(node, "unlisted"))
+				json_array_append(nodes, json_object_get(node, "name"));
+		}
+		value_show(&admin->out, 3, "package", shown);
+		list_add(all, "package",
+			 json_pack("{s:s, s:s, s:O}", "name", member_text(it, "name"), "type",
+				   member_text(it, "type"), "node", nodes));
+	}
+}
+
 static int output_redirect(struct admin *admin)
 {
 	int fd = admin_create(admin, path, 1, 0644);
@@ -152,6 +183,7 @@ static int view(struct admin *admin)
 		return admin->err.rc;
 	all = conf_json(&applied.conf);
 	value_show(&admin->out, 0, "Cluster information", all);
+	packages_show(admin, all);
 	output_object(&admin->out, all);
 	return 0;
 }

@@ -103,23 +103,16 @@ static void style_add(json_t *view, const struct package *package)
 	}
 }
 
-static void details_add(const struct admin *admin, const json_t *survey, json_t *view)
+static void details_add(const struct survey *survey, json_t *view)
 {
 	static struct package package;
 	const char *name = member_text(view, "name");
 	struct err err;
-	json_t *node, *answer = packages_pages("package-public-config",
-					       json_pack("{s:s, s:O*}", "name", name, "on",
-							 json_object_get(survey, "asked")),
-					       "", &err);
-	int rc = answer ? package_read(&package, name, member_text(answer, "text"),
-				       strlen(member_text(answer, "text")), &err)
-			: err.rc;
+	json_t *node;
 	size_t i;
 
-	json_decref(answer);
-	if (rc) {
-		cli_warn(admin->cli, "no details of package %s: %s", name, err.text);
+	if (survey_package_read(survey, name, &package, &err)) {
+		cli_warn(survey->cli, "no details of package %s: %s", name, err.text);
 		return;
 	}
 	style_add(view, &package);
@@ -145,9 +138,10 @@ static void details_add(const struct admin *admin, const json_t *survey, json_t 
 			json_array_append_new(
 				member_made(node, "dependency", json_array),
 				json_pack("{s:s, s:s}", "name", it->name, "satisfied",
-					  is_satisfied(
-						  it, member_named(survey, "packages", it->package),
-						  member_text(node, "name"))
+					  is_satisfied(it,
+						       member_named(survey->packages, "packages",
+								    it->package),
+						       member_text(node, "name"))
 						  ? "yes"
 						  : "no"));
 		}
@@ -179,24 +173,23 @@ static const char *owners(const json_t *package, char text[ADMIN_NAMES_BYTES])
 	return text[0] ? text : "unowned";
 }
 
-static json_t *package_json(const json_t *it)
+static json_t *package_json(const struct survey *survey, const json_t *it)
 {
+	const json_t *row = survey_row(survey, "package", member_text(it, "name"));
 	int is_up = member_is(it, "status", "up"),
 	    may_switch = member_is_true(it, "auto_run") && !member_is_true(it, "maintenance");
-	int is_well = may_switch, usable = 0;
+	int is_well = !survey_row_has_fault(row), usable = 0;
 	json_t *nodes = json_array(), *copy;
 	char on[ADMIN_NAMES_BYTES];
 	size_t i;
 
 	json_array_foreach (json_object_get(it, "nodes"), i, copy) {
-		const json_t *script = json_object_get(copy, "script");
-
 		is_well &= member_is_true(copy, "up") && member_is_true(copy, "switching") &&
-			   !script;
+			   !member_is_true(survey->unfit, member_text(copy, "name"));
 		usable += member_is_true(copy, "up") &&
 			  (member_has(it, "on", member_text(copy, "name")) ||
 			   (member_is_true(copy, "switching") && !member_text(copy, "lacks")[0] &&
-			    !script_fails_start(script)));
+			    !survey_start_would_fail(survey, it, member_text(copy, "name"))));
 		json_array_append_new(nodes, copy_json(it, copy, i == 0));
 	}
 	return json_pack(
@@ -204,30 +197,23 @@ static json_t *package_json(const json_t *it)
 		"type", member_text(it, "type"), "status", member_text(it, "status"), "state",
 		member_is_true(it, "maintenance") ? "maintenance" : member_text(it, "state"),
 		"summary",
-		!is_up	  ? "critical"
-		: is_well ? "ok"
-			  : "degraded",
+		!is_up || member_is(row, "level", survey_level_word(SURVEY_DOWN)) ? "critical"
+		: is_well							  ? "ok"
+										  : "degraded",
 		"highly_available", is_up && may_switch && usable > 1 ? "yes" : "no", "autorun",
 		switch_word(it, "auto_run"), "owner", owners(it, on), "node", nodes);
 }
 
-json_t *view_packages(const struct admin *admin, const json_t *survey, int with_details)
+json_t *view_package(const struct survey *survey, const json_t *package, bool with_details)
 {
-	struct err err;
-	/* A dependency may name a package that was not asked for. */
-	json_t *whole = with_details && survey ? packages_survey(admin->status, NULL, &err) : NULL;
-	json_t *all = json_array(), *it;
-	size_t i;
+	json_t *view = package_json(survey, package);
 
-	json_array_foreach (json_object_get(survey, "packages"), i, it) {
-		json_t *view = package_json(it);
-
-		if (whole)
-			details_add(admin, whole, view);
-		json_array_append_new(all, view);
-	}
-	json_decref(whole);
-	return all;
+	if (member_is(view, "state", "halted") && survey_may_miss_packages(survey))
+		json_object_update_new(
+			view, json_pack("{s:s, s:s}", "status", "unknown", "state", "unknown"));
+	if (with_details)
+		details_add(survey, view);
+	return view;
 }
 
 static void item_nest(json_t *package, const char *list, json_t *item, json_t *node)

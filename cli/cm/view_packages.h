@@ -6,9 +6,10 @@
 #define HOLDFAST_CLI_CM_VIEW_PACKAGES_H
 
 #include "cli/package/packages.h"
+#include "cli/status/survey.h"
 
-/* A new array, with an object for each package of a survey. Details cost requests to each node. */
-json_t *view_packages(const struct admin *admin, const json_t *survey, int with_details);
+/* A new object for one of the survey's packages. Details cost requests to each node. */
+json_t *view_package(const struct survey *survey, const json_t *package, bool with_details);
 
 /* Is one of them on this node? */
 int view_is_on(const json_t *package, const char *node);

@@ -12,7 +12,9 @@
 #include <unistd.h>
 
 #include "cli/common/date.h"
+#include "cli/common/members.h"
 #include "cli/common/options.h"
+#include "cli/package/packages.h"
 #include "cli/status/survey.h"
 #include "host/clock.h"
 #include "host/json.h"
@@ -22,7 +24,7 @@ enum { STATUS_EXIT_UNPROTECTED = 4, WATCH_EVERY_MS = 1000, USUAL_ROWS = 24, LOSS
 static int watches;
 
 const struct option_row status_options[] = {
-	{ "watch", 'w', NULL, "look every second, and print the answer when it has changed",
+	{ "watch", 'w', NULL, "query every second, and print the answer when it has changed",
 	  .flag = &watches },
 	{ .rows = options_config },
 	{ .rows = options_output },
@@ -41,13 +43,38 @@ static int anything_is_used(const struct survey *survey)
 	return 0;
 }
 
-static json_t *answer_make(const struct cli *cli, struct output *out, enum survey_level *level)
+/* Only root may query lockd and watchdogd, and read the fence devices. For a user with a role,
+ * clusterd runs this command as root (cluster/daemon/health_io.c). nullptr if it does not. */
+static json_t *answer_fetch(void)
 {
+	struct err ignored;
+	json_auto_t *pages = packages_pages("health", nullptr, "items", &ignored);
+	json_t *answer, *item;
+	size_t i;
+
+	if (!pages)
+		return nullptr;
+	answer = json_pack("{s:s, s:s, s:O*, s:[], s:[]}", "kind", "health", "state",
+			   member_text(pages, "state"), "down", json_object_get(pages, "down"),
+			   "findings", "parts");
+	json_array_foreach (json_object_get(pages, "items"), i, item) {
+		const char *list = json_object_get(item, "cause") ? "findings" : "parts";
+
+		json_array_append(json_object_get(answer, list), item);
+	}
+	return answer;
+}
+
+static json_t *answer_make(const struct cli *cli, struct output *out)
+{
+	json_t *fetched = geteuid() != 0 && !cli->conf_option ? answer_fetch() : nullptr;
 	struct survey survey;
 
+	if (fetched)
+		return fetched;
 	survey_begin(&survey, cli, out);
 	survey_cluster(&survey);
-	survey_packages(&survey);
+	survey_packages(&survey, json_object_get(survey.packages, "packages"));
 	survey_links(&survey);
 	survey_lockd(&survey);
 	survey_watchdog(&survey);
@@ -59,15 +86,14 @@ static json_t *answer_make(const struct cli *cli, struct output *out, enum surve
 			    "holdfast cluster create --help; for fence devices alone: man "
 			    "holdfast.conf",
 			    "nothing is set up on this machine");
-	*level = survey.level;
 	return survey_end(&survey);
 }
 
 static enum output_style level_style(const json_t *object, const char *key)
 {
-	if (member_is(object, key, survey_level_word(SURVEY_UNPROTECTED)) ||
-	    member_is(object, key, survey_level_word(SURVEY_UNKNOWN)))
-		return STYLE_BAD;
+	for (enum survey_level level = SURVEY_UNKNOWN; level <= SURVEY_DOWN; level++)
+		if (member_is(object, key, survey_level_word(level)))
+			return STYLE_BAD;
 	return member_is(object, key, survey_level_word(SURVEY_DEGRADED)) ? STYLE_WARN : STYLE_GOOD;
 }
 
@@ -138,7 +164,7 @@ static void loss_print(struct output *out, const json_t *part)
 static void parts_print(struct output *out, const json_t *answer, int losses)
 {
 	static const char *const headings[][4] = { { "PART", "NAME", "STATE", "DETAIL" },
-						   { "IF IT DIED NOW", "RESULT", "HOW" } };
+						   { "IF IT DIED NOW", "RESULT", "DETAIL" } };
 	const size_t width = out->width;
 	const json_t *part;
 	size_t i;
@@ -158,18 +184,59 @@ static void parts_print(struct output *out, const json_t *answer, int losses)
 	out->width = width;
 }
 
+/* One sentence for each package that runs. */
+static void failovers_print(struct output *out, const json_t *answer)
+{
+	bool is_first = true;
+	const json_t *part;
+	size_t i;
+
+	json_array_foreach (json_object_get(answer, "parts"), i, part) {
+		const char *text = member_text(json_object_get(part, "failover"), "text");
+
+		if (!text[0])
+			continue;
+		if (is_first)
+			output_line(out, STYLE_PLAIN, "%s", "");
+		is_first = false;
+		output_line(out, STYLE_PLAIN, "%s", text);
+	}
+}
+
+static void verdict_print(struct output *out, const json_t *answer)
+{
+	const size_t down = member_count(answer, "down");
+	char text[1024], names[900];
+
+	snprintf(text, sizeof text, "%s", member_text(answer, "state"));
+	if (down)
+		survey_clause(text, sizeof text, " ", "(package%s %s)", down > 1 ? "s" : "",
+			      member_list(answer, "down", names, sizeof names));
+	field_print(out, " state:", text, level_style(answer, "state"));
+}
+
+static int exit_status(const json_t *answer)
+{
+	if (member_is(answer, "state", survey_level_word(SURVEY_OK)))
+		return CLI_EXIT_OK;
+	return member_is(answer, "state", survey_level_word(SURVEY_DEGRADED))
+		       ? CLI_EXIT_NOT
+		       : STATUS_EXIT_UNPROTECTED;
+}
+
 static void answer_print(struct output *out, json_t *answer)
 {
 	json_t *object = json_copy(answer);
 	char now[32];
 
-	field_print(out, " state:", member_text(answer, "state"), level_style(answer, "state"));
+	verdict_print(out, answer);
 	date_time(time(NULL), now, sizeof now);
 	if (watches)
 		field_print(out, "  seen:", now, STYLE_FAINT);
 	findings_print(out, answer, 0);
 	parts_print(out, answer, 0);
 	parts_print(out, answer, 1);
+	failovers_print(out, answer);
 	findings_print(out, answer, 1);
 	date_iso(time(NULL), now, sizeof now);
 	object_put_text(out, object, "time", now);
@@ -219,8 +286,7 @@ static int status_watch(const struct cli *cli, struct output *out)
 	json_t *shown = NULL;
 
 	while (!out->lost && !ferror(out->file)) {
-		enum survey_level level;
-		json_t *answer = answer_make(cli, out, &level);
+		json_t *answer = answer_make(cli, out);
 
 		if (!cli->json && isatty(fileno(out->file))) {
 			answer_draw(out, answer);
@@ -239,9 +305,8 @@ static int status_watch(const struct cli *cli, struct output *out)
 
 int status_command(struct cli *cli)
 {
-	enum survey_level level;
+	json_auto_t *answer = nullptr;
 	struct output out;
-	json_t *answer;
 
 	if (cli->args_count)
 		return cli_usage(
@@ -250,10 +315,7 @@ int status_command(struct cli *cli)
 	output_init(&out, cli);
 	if (watches)
 		return status_watch(cli, &out);
-	answer = answer_make(cli, &out, &level);
+	answer = answer_make(cli, &out);
 	answer_print(&out, answer);
-	json_decref(answer);
-	if (level >= SURVEY_UNKNOWN)
-		return output_finish(&out, cli, STATUS_EXIT_UNPROTECTED);
-	return output_finish(&out, cli, level == SURVEY_OK ? CLI_EXIT_OK : CLI_EXIT_NOT);
+	return output_finish(&out, cli, exit_status(answer));
 }

@@ -10,13 +10,14 @@
 #include <string.h>
 
 #include "base/hostlist.h"
-#include "host/json.h"
+#include "cli/common/members.h"
 
 enum { TEXT_BYTES = 1024 };
 
 const char *survey_level_word(enum survey_level level)
 {
-	static const char *const words[] = { "OK", "ADVICE", "DEGRADED", "UNKNOWN", "UNPROTECTED" };
+	static const char *const words[] = { "OK",	"ADVICE",      "DEGRADED",
+					     "UNKNOWN", "UNPROTECTED", "DOWN" };
 
 	return words[level];
 }
@@ -28,6 +29,7 @@ void survey_begin(struct survey *survey, const struct cli *cli, struct output *o
 				   .parts = json_array(),
 				   .findings = json_array(),
 				   .holders = json_object(),
+				   .unfit = json_object(),
 				   .targets = json_object() };
 }
 
@@ -37,8 +39,8 @@ static void append(struct survey *survey, json_t *array, json_t *value)
 		survey->out->lost = 1;
 }
 
-void survey_part(struct survey *survey, const char *part, const char *name, const char *state,
-		 const char *fmt, ...)
+json_t *survey_part(struct survey *survey, const char *part, const char *name, const char *state,
+		    const char *fmt, ...)
 {
 	json_t *row = json_pack("{s:s, s:s}", "part", part, "level", survey_level_word(SURVEY_OK));
 	char detail[TEXT_BYTES];
@@ -51,6 +53,25 @@ void survey_part(struct survey *survey, const char *part, const char *name, cons
 	object_put_text(survey->out, row, "state", state);
 	object_put_text(survey->out, row, "detail", detail);
 	append(survey, survey->parts, row);
+	return json_array_get(survey->parts, json_array_size(survey->parts) - 1);
+}
+
+json_t *survey_row(const struct survey *survey, const char *part, const char *name)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (survey->parts, i, row) {
+		if (member_is(row, "part", part) && member_is(row, "name", name))
+			return row;
+	}
+	return nullptr;
+}
+
+bool survey_row_has_fault(const json_t *row)
+{
+	return row && !member_is(row, "level", survey_level_word(SURVEY_OK)) &&
+	       !member_is(row, "level", survey_level_word(SURVEY_ADVICE));
 }
 
 void survey_clause(char *text, size_t size, const char *between, const char *fmt, ...)
@@ -135,11 +156,11 @@ static int name_compare(const void *one, const void *other)
 static void finding_name(struct survey *survey, json_t *finding)
 {
 	const json_t *array = json_object_get(finding, "names");
-	const char *next = member_text(finding, "next"), *mark = strstr(next, "NAMES");
-	const char *first = strstr(next, "FIRST_NAME");
+	const char *next = member_text(finding, "next");
+	const char *first = strstr(next, "FIRST_NAME"), *mark;
 	size_t count = json_array_size(array);
 	const char **names = calloc(count + 1, sizeof *names);
-	char list[TEXT_BYTES], text[3 * TEXT_BYTES];
+	char list[TEXT_BYTES], text[3 * TEXT_BYTES], named[3 * TEXT_BYTES] = "";
 
 	if (!names) {
 		survey->out->lost = 1;
@@ -162,19 +183,22 @@ static void finding_name(struct survey *survey, json_t *finding)
 			 member_text(finding, "cause"));
 	if (list[0])
 		object_put_text(survey->out, finding, "cause", text);
-	if (!mark)
+	while (!first && (mark = strstr(next, "NAMES"))) {
+		survey_clause(named, sizeof named, "", "%.*s%s", (int)(mark - next), next, list);
+		next = mark + strlen("NAMES");
+	}
+	if (!named[0])
 		return;
-	snprintf(text, sizeof text, "%.*s%s%s", (int)(mark - next), next, list,
-		 mark + strlen("NAMES"));
-	object_put_text(survey->out, finding, "next", text);
+	survey_clause(named, sizeof named, "", "%s", next);
+	object_put_text(survey->out, finding, "next", named);
 }
 
 json_t *survey_end(struct survey *survey)
 {
-	json_t *sorted = json_array(), *finding, *answer;
+	json_t *sorted = json_array(), *down = json_array(), *finding, *row, *answer;
 	size_t i;
 
-	for (enum survey_level level = SURVEY_UNPROTECTED; level > SURVEY_OK; level--) {
+	for (enum survey_level level = SURVEY_DOWN; level > SURVEY_OK; level--) {
 		json_array_foreach (survey->findings, i, finding) {
 			if (!member_is(finding, "level", survey_level_word(level)))
 				continue;
@@ -182,14 +206,18 @@ json_t *survey_end(struct survey *survey)
 			append(survey, sorted, json_incref(finding));
 		}
 	}
-	answer = json_pack("{s:s, s:s, s:o, s:o}", "kind", "health", "state",
-			   survey_level_word(survey->level), "findings", sorted, "parts",
-			   survey->parts);
+	json_array_foreach (survey->parts, i, row) {
+		if (member_is(row, "level", survey_level_word(SURVEY_DOWN)))
+			json_array_append(down, json_object_get(row, "name"));
+	}
+	answer = json_pack("{s:s, s:s, s:o, s:o, s:o}", "kind", "health", "state",
+			   survey_level_word(survey->level), "down", down, "findings", sorted,
+			   "parts", survey->parts);
 	if (!answer)
 		survey->out->lost = 1;
 	json_decref(survey->findings);
 	json_decref(survey->reports);
-	json_decref(survey->fences);
+	json_decref(survey->unfit);
 	json_decref(survey->packages);
 	json_decref(survey->lockd);
 	json_decref(survey->targets);

@@ -19,6 +19,7 @@ enum { ANSWER_MS = 5000, TEXT_BYTES = 1024 };
 enum { EARLY_FAILURES = 6 };
 
 #define NOTHING_STARTS "it starts nothing, and cannot take over"
+#define CANNOT_VOTE "its packages keep running, but it cannot vote until it has caught up"
 
 static void silence_explain(struct survey *survey, const struct err *err)
 {
@@ -32,18 +33,18 @@ static void silence_explain(struct survey *survey, const struct err *err)
 	survey_part(survey, "cluster", "", "unknown", "clusterd %s",
 		    is_stopped ? "does not run" : "could not be asked");
 	if (is_stopped && cluster_file_check_machine(&copy) == RC_CONFIG) {
-		survey_find(survey, SURVEY_UNPROTECTED, "it takes no part", copy.next, "%s",
-			    copy.text);
+		survey_find(survey, SURVEY_UNPROTECTED, "this node is not in the cluster",
+			    copy.next, "clusterd cannot start: %s", copy.text);
 		return;
 	}
 	survey_find(survey, err->rc == RC_PRIVILEGE ? SURVEY_UNKNOWN : SURVEY_UNPROTECTED,
-		    is_stopped ? "this node takes no part; only what is detached or runs by hand "
-				 "outlasts its lease"
+		    is_stopped ? "this node is not in the cluster; its packages stop, unless they "
+				 "are detached or run by hand"
 			       : "nothing is known about the cluster",
 		    is_stopped		      ? "systemctl start clusterd"
 		    : err->rc == RC_PRIVILEGE ? "sudo holdfast status"
 					      : "journalctl -u clusterd",
-		    "%s", err->text);
+		    "cannot query %s", err->text);
 }
 
 /* Of those with quorum the newest view, and of that its coordinator. */
@@ -105,9 +106,9 @@ static void lost_look(struct survey *survey, const json_t *node)
 
 	if (!resources_text(node, 0, open)[0]) {
 		survey_find(survey, SURVEY_DEGRADED,
-			    "it may join after FENCE_TIMEOUT at most; until then a request that is "
-			    "under way may cut its power once more",
-			    "holdfast explain", "it was lost, and its end is proven");
+			    "it can rejoin within FENCE_TIMEOUT; until then a pending fence "
+			    "request may cut its power again",
+			    "holdfast explain", "it was lost, and has been fenced");
 		return;
 	}
 	if (member_count(node, "fencing") == 0 && member_is_true(node, "has_power"))
@@ -125,14 +126,15 @@ static void lost_look(struct survey *survey, const json_t *node)
 				member_text(attempt, "why"));
 	}
 	if (!needs_device && member_number(node, "reset_in_ms") > 0)
-		survey_clause(why, sizeof why, "", "; its watchdog proves its end in %lld s",
+		survey_clause(why, sizeof why, "", "; its watchdog will have reset it in %lld s",
 			      (member_number(node, "reset_in_ms") + 999) / 1000);
 	if (is_back && member_number(node, "reset_ms") <= 0) {
 		survey_find(survey, SURVEY_UNPROTECTED,
-			    "what it ran before stays down until it is fenced, or you act",
+			    "its packages stay down until it is fenced, or you confirm that it has "
+			    "rebooted",
 			    "if its earlier boot has ended: holdfast cluster confirm FIRST_NAME",
-			    "it is back after a crash, and no watchdog proves the end of its "
-			    "earlier boot%s",
+			    "it is back after a crash, but no watchdog proves that it has really "
+			    "rebooted%s",
 			    why);
 		return;
 	}
@@ -140,24 +142,28 @@ static void lost_look(struct survey *survey, const json_t *node)
 	if (is_back) {
 		const int is_stuck = keeps_failing && !ends_by_itself;
 
-		survey_find(survey, is_stuck ? SURVEY_UNPROTECTED : SURVEY_DEGRADED,
-			    is_stuck ? "what it ran before stays down until its old key is ejected"
-				     : "what it ran before starts again once its end is proven",
-			    is_stuck ? "on the coordinator: mend lockd or its data disks, or halt "
-				       "that node; see holdfast lock status"
-				     : "holdfast status --watch",
-			    "it is back after a crash%s", why);
+		survey_find(
+			survey, is_stuck ? SURVEY_UNPROTECTED : SURVEY_DEGRADED,
+			is_stuck ? "its packages stay down until its old key is ejected from the "
+				   "data disks"
+				 : "its packages start again when its earlier boot has been fenced",
+			is_stuck ? "on the coordinator: repair lockd or its data disks, or halt "
+				   "that node; see holdfast lock status"
+				 : "holdfast status --watch",
+			"it is back after a crash%s", why);
 		return;
 	}
 	if (member_is_true(node, "rejoining") && !ends_by_itself) {
 		survey_find(survey, SURVEY_UNPROTECTED, "it cannot join, and so cannot take over",
 			    "if its earlier boot has ended: holdfast cluster confirm FIRST_NAME",
-			    "it is back, but nothing proves the end of its earlier boot%s", why);
+			    "it asks to rejoin, but nothing proves that it has really rebooted%s",
+			    why);
 		return;
 	}
 	survey_find(survey, ends_by_itself ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
-		    ends_by_itself ? "these are taken over once their end is proven"
-				   : "these are not taken over until fencing works, or you act",
+		    ends_by_itself ? "its packages are taken over when it has been fenced"
+				   : "its packages are not taken over until fencing works, or you "
+				     "confirm that it is off",
 		    ends_by_itself
 			    ? "holdfast status --watch"
 			    : "switch it off yourself, then: holdfast cluster confirm FIRST_NAME",
@@ -179,35 +185,39 @@ static void report_look(struct survey *survey, const json_t *report)
 			    member_text(watchdog, "why"));
 	if (member_is_true(report, "quorate") &&
 	    member_is_true(json_object_get(report, "config"), "log_differs"))
-		survey_find(survey, SURVEY_DEGRADED, "it takes no lock, and fences nobody",
+		survey_find(survey, SURVEY_DEGRADED, "it cannot take a lock or fence another node",
 			    "holdfast status --watch; if it stays so: holdfast explain",
-			    "it has not taken the newest configuration yet");
+			    "it has not loaded the newest configuration yet");
 	else if (member_is_true(report, "quorate") &&
 		 !member_is_true(json_object_get(report, "config"), "in_force"))
-		survey_find(
-			survey, SURVEY_DEGRADED,
-			"the former votes still count, and the former arbiters but for a lock disk",
-			"holdfast status --watch; if it stays so: holdfast explain",
-			"its configuration is not in force yet");
+		survey_find(survey, SURVEY_DEGRADED,
+			    "quorum is still decided by the previous votes and arbiters, except "
+			    "for a replaced lock disk",
+			    "holdfast status --watch; if it stays so: holdfast explain",
+			    "its configuration is not in force yet");
 	if (flaw[0])
-		survey_find(survey, SURVEY_DEGRADED, "no change is accepted that leaves this so",
-			    "cmgetconf FILE; mend it; cmapplyconf -C FILE", "%s", flaw);
+		survey_find(survey, SURVEY_DEGRADED,
+			    "the next cmapplyconf is refused unless it fixes this",
+			    "cmgetconf FILE; fix it; cmapplyconf -C FILE",
+			    "its configuration has an error: %s", flaw);
 	if (member_text(report, "restart_why")[0])
 		survey_find(survey, SURVEY_DEGRADED, "a crash of clusterd could reset it",
-			    "on NAMES: mend that; the restart follows by itself",
-			    "clusterd puts its restart off: %s",
+			    "on NAMES: fix the cause; clusterd then restarts by itself",
+			    "clusterd postpones its restart: %s",
 			    member_text(report, "restart_why"));
 	if (member_text(report, "users_why")[0])
 		survey_find(survey, SURVEY_DEGRADED, "only root can give commands there",
-			    "on NAMES: journalctl -u clusterd", "%s",
+			    "on NAMES: journalctl -u clusterd",
+			    "its socket for other users is closed: %s",
 			    member_text(report, "users_why"));
 	if (member_text(events, "program_why")[0])
 		survey_find(survey, SURVEY_DEGRADED, "you may not be told of a failure",
-			    "on NAMES: mend it; the next event tries it again", "EVENT_PROGRAM %s",
-			    member_text(events, "program_why"));
+			    "on NAMES: fix the program; it is run again at the next event",
+			    "EVENT_PROGRAM %s", member_text(events, "program_why"));
 	if (member_text(events, "file_why")[0])
 		survey_find(survey, SURVEY_ADVICE, "holdfast explain will have gaps",
-			    "on NAMES: df", "%s", member_text(events, "file_why"));
+			    "on NAMES: df", "events are not being saved: %s",
+			    member_text(events, "file_why"));
 }
 
 int survey_is_slow(const json_t *node)
@@ -229,15 +239,16 @@ static void guards_look(struct survey *survey, const json_t *report)
 		if (strcmp(lock, "*") == 0)
 			continue;
 		if (json_is_string(how))
-			survey_find(survey, SURVEY_DEGRADED, "it is refused that lock",
+			survey_find(survey, SURVEY_DEGRADED,
+				    "it cannot take that lock, or run its package",
 				    "on NAMES: holdfast status",
-				    "a guarded disk of %s is not the holder's there, or has lost "
-				    "its key",
+				    "its guarded disk of %s is not the disk that the lock's holder "
+				    "uses, or has lost the holder's key",
 				    lock);
 		else
 			survey_find(survey, SURVEY_DEGRADED,
-				    "that lock cannot be used there; its package leaves after "
-				    "disk_timeout, which may cost a reboot",
+				    "the package cannot start there; if it runs there, it moves "
+				    "after disk_timeout, which may reboot the node",
 				    "on NAMES: holdfast status",
 				    "it does not reach a guarded disk of %s", lock);
 	}
@@ -266,23 +277,29 @@ static void member_look(struct survey *survey, const json_t *node, const json_t 
 	if (survey_is_slow(node) && waits_for_arbiter(survey->cluster, node))
 		survey_find(survey, SURVEY_DEGRADED,
 			    "it may run packages, but cannot take over after a failure",
-			    "mend the arbiter", "it gets its vote when the arbiter is back");
+			    "repair the arbiter", "it gets its vote when the arbiter is back");
+	else if (survey_is_slow(node) && member_is_true(node, "slow"))
+		survey_find(survey, SURVEY_DEGRADED, CANNOT_VOTE,
+			    "on NAMES: df /var/lib/holdfast; journalctl -u clusterd",
+			    "its own disk is slow or full");
 	else if (survey_is_slow(node))
-		survey_find(survey, SURVEY_DEGRADED,
-			    "it keeps what it runs, but cannot vote until it has caught up",
-			    "on NAMES: df /var/lib/holdfast; journalctl -u clusterd", "%s",
-			    member_is_true(node, "slow") ? "its own disk is slow or full"
-							 : "it lags behind the log");
+		survey_find(
+			survey, SURVEY_DEGRADED, CANNOT_VOTE,
+			survey_mtu_next(survey,
+					"on NAMES: df /var/lib/holdfast; journalctl -u clusterd"),
+			"it lags behind the log");
 	if (!report)
 		survey_find(survey, SURVEY_DEGRADED, "its channels and its watchdog are not known",
-			    "holdfast status --watch; if it stays so, let TCP pass to CLUSTER_PORT",
+			    survey_mtu_next(survey, "holdfast status --watch; if it stays so, open "
+						    "CLUSTER_PORT for TCP in the firewall"),
 			    "it does not answer commands");
 	else if (!member_is_true(report, "quorate") && member_is_true(survey->cluster, "quorate"))
-		survey_find(survey, SURVEY_DEGRADED, "it starts nothing", "holdfast explain", "%s",
-			    member_text(report, "why"));
+		survey_find(survey, SURVEY_DEGRADED, "it starts nothing", "holdfast explain",
+			    "it is a member, but has no quorum: %s", member_text(report, "why"));
 	guards_look(survey, report);
 	if (member_is_true(node, "paused"))
-		survey_find(survey, SURVEY_ADVICE, "it keeps what it runs, and takes nothing new",
+		survey_find(survey, SURVEY_ADVICE,
+			    "its packages keep running, but no other package starts there",
 			    "on NAMES: cmmodnode -r", "it is paused");
 }
 
@@ -325,7 +342,8 @@ static void node_row(struct survey *survey, const json_t *node, const char *stat
 	if (member_is_true(node, "paused"))
 		survey_clause(text, sizeof text, "; ", "paused");
 	if (member_is_true(node, "cut_off"))
-		survey_clause(text, sizeof text, "; ", "alive on the lock disk, but cut off");
+		survey_clause(text, sizeof text, "; ",
+			      "still writes to the lock disk, but cannot be reached");
 	if ((strcmp(state, "down") == 0 || member_has(survey->cluster, "lost", name)) &&
 	    resources_text(node, 1, proven)[0]) {
 		survey_clause(text, sizeof text, "; ", "last proof: %s", proven);
@@ -345,15 +363,18 @@ static void node_look(struct survey *survey, const json_t *node)
 		state = "halted";
 	node_row(survey, node, state);
 	if (member_is_true(node, "rival"))
-		survey_find(survey, SURVEY_UNPROTECTED,
-			    "both sides may run the same services, and time proves no end",
-			    "switch one side off; on the other: holdfast cluster confirm NODE",
-			    "the lock disk has shown it in a cluster without this node");
+		survey_find(
+			survey, SURVEY_UNPROTECTED,
+			"both sides may run the same packages, and no takeover relies on a timeout "
+			"any more",
+			"switch one side off; on the other: holdfast cluster confirm NODE",
+			"the lock disk has shown it in a cluster without this node (split brain)");
 	else if (is_lost)
 		lost_look(survey, node);
 	if (member_is_true(report, "ejected"))
 		survey_find(survey, SURVEY_DEGRADED,
-			    "it may hold old data in memory, so it stays out",
+			    "it may have stale data in memory, so it cannot rejoin until it has "
+			    "rebooted",
 			    "on NAMES: systemctl reboot", "it was ejected from the data disks");
 	else if (strcmp(state, "member") == 0)
 		member_look(survey, node, report);
@@ -361,8 +382,8 @@ static void node_look(struct survey *survey, const json_t *node)
 		survey_find(survey, SURVEY_DEGRADED, NOTHING_STARTS, "on NAMES: cmrunnode",
 			    "it is halted");
 	else if (member_is_true(survey->cluster, "quorate") && !is_lost)
-		survey_find(survey, SURVEY_DEGRADED, NOTHING_STARTS, "holdfast explain", "it is %s",
-			    state);
+		survey_find(survey, SURVEY_DEGRADED, NOTHING_STARTS, "holdfast explain",
+			    "it is %s, and not a member", state);
 	report_look(survey, report);
 }
 
@@ -385,7 +406,7 @@ static void view_look(struct survey *survey)
 	survey_find(survey, SURVEY_UNPROTECTED,
 		    "no node that can be reached from here may run anything",
 		    why[length] ? why + length + strspn(why + length, "; ") : "holdfast explain",
-		    "%.*s", (int)length, why);
+		    "no quorum: %.*s", (int)length, why);
 }
 
 /* A member that has just died keeps the question open for seconds. Its successor view may stand by then. */
@@ -419,10 +440,6 @@ void survey_cluster(struct survey *survey)
 	}
 	survey->is_clustered = 1;
 	survey->reports = reports_ask(&own);
-	json_array_foreach (json_object_get(own, "nodes"), i, item) {
-		if (member_is_true(item, "has_power") && !survey->fences)
-			survey->fences = clusterd_ask_all(own, "fences", ANSWER_MS);
-	}
 	if (json_object_set_new(survey->reports, member_text(own, "name"), own) != 0) {
 		survey->out->lost = 1;
 		return;
@@ -432,8 +449,10 @@ void survey_cluster(struct survey *survey)
 		if (report_is_better(item, survey->cluster))
 			survey->cluster = item;
 	}
-	if (member_is_true(survey->cluster, "packages"))
+	if (member_is_true(survey->cluster, "packages")) {
 		survey->packages = packages_survey(survey->cluster, NULL, &survey->packages_err);
+		packages_update(survey->cluster, survey->packages);
+	}
 	view_look(survey);
 	json_array_foreach (json_object_get(survey->cluster, "nodes"), i, item) {
 		node_look(survey, item);

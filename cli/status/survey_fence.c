@@ -23,19 +23,21 @@
 #include "cli/fence/fence_outlets.h"
 #include "cli/fence/fence_proofs.h"
 #include "cli/status/survey.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "fence-agents/fencer/agent_catalog.h"
 #include "fence-agents/fencer/fence_effect.h"
 
+constexpr int ANSWER_MS = 5000;
+
 static const struct advice {
-	const char *test, *test_for_real, *mend;
+	const char *test, *test_for_real, *repair;
 } alone = { "holdfast fence test NAMES", "holdfast fence test --for-real NAMES (cuts the power)",
-	    "mend it, then: holdfast fence test --for-real NAMES (cuts the power)" },
-  clustered = {
-	  "on each node: holdfast fence test NAMES",
-	  "one NODE at a time: cmhaltnode -f NODE, then on another: "
-	  "holdfast fence test --for-real NODE (cuts the power)",
-	  "mend it, then on another node: holdfast fence test --for-real NAMES (cuts the power)"
-  };
+	    "repair the device, then: holdfast fence test --for-real NAMES (cuts the power)" },
+  clustered = { "on each node: holdfast fence test NAMES",
+		"one NODE at a time: cmhaltnode -f NODE, then on another: holdfast fence test "
+		"--for-real NODE (cuts the power)",
+		"repair the device, then on another node: holdfast fence test --for-real NAMES "
+		"(cuts the power)" };
 
 /* From the worst to the best. A level is as good as its worst device, a target as its best level. */
 enum grade { GRADE_BROKEN, GRADE_UNTESTED, GRADE_ANSWERS, GRADE_PROVEN };
@@ -50,11 +52,13 @@ struct evidence {
 	} testers[CLUSTER_NODES_MAX];
 	size_t testers_count;
 	struct fence_doubts doubts;
+	json_t *histories; /* by name of node: its clusterd's answer to "fences" */
 };
 
 /* What speaks against a device. */
 struct fault {
-	char text[FENCE_REASON_MAX];
+	enum { NEVER_TESTED, TEST_TOO_OLD, NO_TESTER } gap; /* if it is GRADE_UNTESTED */
+	char text[FENCE_REASON_MAX]; /* why it is broken, or the node that never tested it */
 	const char *next;
 };
 
@@ -124,7 +128,7 @@ static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, stru
 	if (past->failure_s) {
 		snprintf(fault->text, sizeof fault->text,
 			 "%s failed when it last had to switch: %s", device->name, past->failure);
-		fault->next = e->advice->mend;
+		fault->next = e->advice->repair;
 		return GRADE_BROKEN;
 	}
 	for (const struct tester *it = e->testers; it < e->testers + e->testers_count; it++) {
@@ -142,22 +146,19 @@ static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, stru
 	if (leg_is_doubted(e, t, leg, fault))
 		return GRADE_BROKEN;
 	if (past->tried_s && tester_missing(e, t, leg)) {
-		snprintf(fault->text, sizeof fault->text, "a device was never tested from %s",
-			 tester_missing(e, t, leg));
+		fault->gap = NEVER_TESTED;
+		snprintf(fault->text, sizeof fault->text, "%s", tester_missing(e, t, leg));
 		return GRADE_UNTESTED;
 	}
 	if (is_recent(e->conf, past->tried_s))
 		return is_recent(e->conf, past->success_s) ? GRADE_PROVEN : GRADE_ANSWERS;
 	if (e->testers_count && !tester) {
-		snprintf(fault->text, sizeof fault->text,
-			 "no node answers that could have tested it");
+		fault->gap = NO_TESTER;
 		fault->next = "bring another node back";
 		return GRADE_UNTESTED;
 	}
-	snprintf(fault->text, sizeof fault->text, "a device %s%s%s",
-		 past->tried_s ? "was last tested longer ago than FENCE_TEST_AGE"
-			       : "was never tested",
-		 tester && !past->tried_s ? " from " : "", tester && !past->tried_s ? tester : "");
+	fault->gap = past->tried_s ? TEST_TOO_OLD : NEVER_TESTED;
+	snprintf(fault->text, sizeof fault->text, "%s", tester ?: "");
 	return GRADE_UNTESTED;
 }
 
@@ -220,6 +221,22 @@ static int rests_on_hearsay(const struct survey *survey, const struct fence_conf
 	return node && !member_number(node, "reset_ms") && doubted == levels;
 }
 
+static void untested_report(struct survey *survey, const struct fault *fault)
+{
+	static const char effect[] = "it is not known whether fencing works";
+
+	if (fault->gap == NO_TESTER)
+		survey_find(survey, SURVEY_DEGRADED, effect, fault->next,
+			    "no node answers that could have tested it");
+	else if (fault->gap == TEST_TOO_OLD)
+		survey_find(survey, SURVEY_DEGRADED, effect, fault->next,
+			    "a device was last tested longer ago than FENCE_TEST_AGE");
+	else
+		survey_find(survey, SURVEY_DEGRADED, effect, fault->next,
+			    "a device was never tested%s%s", fault->text[0] ? " from " : "",
+			    fault->text);
+}
+
 static void target_look(struct survey *survey, const struct evidence *e, size_t t)
 {
 	const struct fence_target *target = &e->conf->targets[t];
@@ -249,21 +266,27 @@ static void target_look(struct survey *survey, const struct evidence *e, size_t 
 	target_row(survey, e, t, best);
 	object_put_boolean(survey->out, survey->targets, target->name, works);
 	if (best == GRADE_BROKEN)
-		survey_find(
-			survey,
-			survey_is_node(survey, target->name) ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
-			"the machine cannot be fenced", worst_fault.next, "%s", worst_fault.text);
-	else if (worst < GRADE_ANSWERS)
-		survey_find(survey, SURVEY_DEGRADED,
-			    worst == GRADE_BROKEN ? "fencing depends on another level"
-						  : "it is not known whether it works",
-			    worst_fault.next, "%s", worst_fault.text);
+		survey_find(survey,
+			    survey_is_node(survey, target->name) ? SURVEY_DEGRADED
+								 : SURVEY_UNPROTECTED,
+			    "the machine cannot be fenced", worst_fault.next,
+			    "no fence level works: %s", worst_fault.text);
+	else if (worst == GRADE_BROKEN)
+		survey_find(survey, SURVEY_DEGRADED, "fencing depends on another level",
+			    worst_fault.next, "one fence level does not work: %s",
+			    worst_fault.text);
+	else if (worst == GRADE_UNTESTED)
+		untested_report(survey, &worst_fault);
 	else if (rests_on_hearsay(survey, e->conf, target))
-		survey_find(survey, SURVEY_ADVICE, "the takeover would then wait for an operator",
+		survey_find(survey, SURVEY_ADVICE,
+			    "after a power failure of the machine, the takeover would wait for an "
+			    "operator",
 			    "see FENCE_TRUST_OFF in man holdfast.conf",
-			    "its foreign agent proves nothing if the machine is off already");
+			    "its third-party fence agent is not trusted when it reports that the "
+			    "machine is already off");
 	else if (best == GRADE_ANSWERS)
-		survey_find(survey, SURVEY_ADVICE, "a device that answers need not obey",
+		survey_find(survey, SURVEY_ADVICE,
+			    "a device that answers queries may still fail to cut the power",
 			    e->advice->test_for_real, "not fenced for real in the last %u days",
 			    e->conf->test_age_days);
 }
@@ -307,12 +330,16 @@ static int evidence_load(const struct survey *survey, struct evidence *e,
 
 	e->conf = conf;
 	e->advice = survey->is_clustered ? &clustered : &alone;
-	if (json_object_size(survey->fences) == 0)
+	json_array_foreach (json_object_get(survey->cluster, "nodes"), i, object) {
+		if (member_is_true(object, "has_power") && !e->histories)
+			e->histories = clusterd_ask_all(survey->cluster, "fences", ANSWER_MS);
+	}
+	if (json_object_size(e->histories) == 0)
 		return fence_proofs_load(&e->proofs, conf, err);
 	if (fence_proofs_begin(&e->proofs, conf, err))
 		return err->rc;
 	records = json_array();
-	json_object_foreach (survey->fences, node, answer) {
+	json_object_foreach (e->histories, node, answer) {
 		if (e->testers_count < CLUSTER_NODES_MAX &&
 		    tester_add(e, node, answer, records, err))
 			break;
@@ -339,7 +366,7 @@ static void stray_look(struct survey *survey, const struct fence_conf *conf)
 
 		if (!survey_is_node(survey, name) || fence_conf_target(conf, name) >= 0)
 			continue;
-		survey_part(survey, "fence", name, "ignored", "in " CONF_PATH_DEFAULT " alone");
+		survey_part(survey, "fence", name, "ignored", "only in " CONF_PATH_DEFAULT);
 		survey_find(survey, SURVEY_ADVICE, "the cluster does not use them",
 			    "cmgetconf FILE, add them, cmapplyconf -C FILE",
 			    "its fence devices are not in the cluster's file");
@@ -366,7 +393,8 @@ void survey_fence(struct survey *survey)
 									   : SURVEY_UNPROTECTED,
 			    conf || geteuid() ? "it is not known whether the fence devices work"
 					      : "no machine can be fenced from here",
-			    err.next[0] ? err.next : "holdfast fence list", "%s", err.text);
+			    err.next[0] ? err.next : "holdfast fence list",
+			    "the fence devices or their history cannot be read: %s", err.text);
 	} else if (conf->targets_count == 0) {
 		survey_part(survey, "fence", "", "not used", "%s has no target", path);
 	} else {
@@ -381,5 +409,6 @@ void survey_fence(struct survey *survey)
 	for (size_t i = 0; i < e.testers_count; i++)
 		fence_proofs_free(&e.testers[i].proofs);
 	fence_proofs_free(&e.proofs);
+	json_decref(e.histories);
 	fence_conf_free(conf);
 }

@@ -30,6 +30,54 @@ static int is_gone(const struct survey *survey, const json_t *peer)
 	return !member_is_true(survey->cluster, "quorate");
 }
 
+static const json_t *mtu_faults(const struct survey *survey, size_t index)
+{
+	return json_object_get(report_at(survey, index), "mtu_faults");
+}
+
+const char *survey_mtu_next(const struct survey *survey, const char *otherwise)
+{
+	for (size_t n = 0; n < member_count(survey->cluster, "nodes"); n++)
+		if (json_array_size(mtu_faults(survey, n)))
+			return "first fix the MTU of the network that drops large packets";
+	return otherwise;
+}
+
+/* Adds the row of a channel whose heartbeats pass, if it drops large packets. The worst path speaks
+ * for all. */
+static bool mtu_fault_add(struct survey *survey, const char *channel)
+{
+	const json_t *worst = nullptr, *fault;
+	const char *from = "";
+	size_t i;
+
+	for (size_t n = 0; n < member_count(survey->cluster, "nodes"); n++) {
+		json_array_foreach (mtu_faults(survey, n), i, fault) {
+			if (!member_is(fault, "channel", channel) ||
+			    (worst && member_compare(fault, worst, "mtu") >= 0))
+				continue;
+			worst = fault;
+			from = member_text(report_at(survey, n), "name");
+		}
+	}
+	if (!worst)
+		return false;
+	object_put_integer(survey->out,
+			   survey_part(survey, "channel", channel, "degraded",
+				       "passes only packets of up to %lld bytes",
+				       member_number(worst, "mtu")),
+			   "mtu", member_number(worst, "mtu"));
+	survey_find(survey, SURVEY_DEGRADED,
+		    "heartbeats pass, but commands may hang and a node may lose its vote",
+		    "set the same MTU on the interfaces, switches and tunnels of that network; "
+		    "test it with ping -M do -s SIZE",
+		    "it drops large packets between %s and %s: the path MTU is %lld bytes, but %s "
+		    "uses %lld",
+		    from, member_text(worst, "node"), member_number(worst, "mtu"), from,
+		    member_number(worst, "expected"));
+	return true;
+}
+
 /* Only links between members count. That a node is down is said once, and not for each channel. */
 static void channel_look(struct survey *survey, const char *name)
 {
@@ -60,6 +108,8 @@ static void channel_look(struct survey *survey, const char *name)
 					      member_text(peer, "name"));
 		}
 	}
+	if (!bad && mtu_fault_add(survey, name))
+		return;
 	if (!bad) {
 		survey_part(survey, "channel", name, links ? "up" : "idle", "%s",
 			    links ? "between all members" : "no other member is heard");
@@ -72,8 +122,8 @@ static void channel_look(struct survey *survey, const char *name)
 		is_disk ? "a node that is cut off cannot be told from a dead one"
 			: "a node is lost when its last channel fails",
 		is_disk ? "holdfast lock status, on each node"
-			: "check cables, switch and firewall; holdfast explain tells since when",
-		"%s%s", text, bad > 4 ? ", and more" : "");
+			: "check cables, switch and firewall; holdfast explain shows since when",
+		"heartbeats are lost: %s%s", text, bad > 4 ? ", and more" : "");
 }
 
 /* Those of a node that are up share one row. */
@@ -99,7 +149,7 @@ static void interfaces_look(struct survey *survey, const json_t *report)
 			    member_text(it, "address"), member_text(it, "why"));
 		if (member_is(it, "state", "down"))
 			survey_find(survey, SURVEY_DEGRADED,
-				    "the node is cut off from that network", next, "%s",
+				    "the node is cut off from that network", next, "it is down: %s",
 				    member_text(it, "why"));
 	}
 	if (up[0])
@@ -110,7 +160,7 @@ static void interfaces_look(struct survey *survey, const json_t *report)
 static void arbiter_look(struct survey *survey, size_t index, const json_t *arbiter)
 {
 	char name[NAME_BYTES], without[TEXT_BYTES] = "", next[TEXT_BYTES];
-	char strays[TEXT_BYTES] = "";
+	char others[TEXT_BYTES] = "";
 	const char *why = "";
 	unsigned reached = 0;
 	int all_watch = 1;
@@ -122,7 +172,7 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 		reached += member_is(seen, "state", "up");
 		if (member_is(seen, "state", "up") && !member_is_true(seen, "in_view") &&
 		    member_is_true(json_object_get(report, "config"), "in_force"))
-			survey_clause(strays, sizeof strays, ", ", "%s",
+			survey_clause(others, sizeof others, ", ", "%s",
 				      member_text(report, "name"));
 		/* A node that boots has not opened it yet. Its own row tells that it is not in. */
 		if (!member_is(seen, "state", "down") ||
@@ -141,8 +191,8 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 		    "%s %s", member_text(arbiter, "kind"), member_text(arbiter, "name"));
 	if (all_watch)
 		snprintf(next, sizeof next,
-			 "wait: lockd watches its slot before it uses it; if it stays so: holdfast "
-			 "lock status");
+			 "wait: lockd has just started, and first checks that no other machine "
+			 "uses its slot; if it stays so: holdfast lock status");
 	else if (reached)
 		snprintf(next, sizeof next, "other nodes reach it; on %.600s: %s", without,
 			 member_is(arbiter, "kind", "disk") ? "holdfast lock status"
@@ -152,12 +202,16 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 			 member_text(arbiter, "name"));
 	if (without[0])
 		survey_find(survey, SURVEY_DEGRADED,
-			    "nothing stops while the nodes talk, but it breaks no tie", next,
-			    "it does not answer %s%s%s", without, why[0] ? ": " : "", why);
-	if (strays[0])
-		survey_find(survey, SURVEY_DEGRADED, "it breaks no tie for them",
-			    "if it stays so: see that its name leads to one store from all nodes",
-			    "it shows %s another store than the view has", strays);
+			    "the cluster runs on while the nodes reach each other, but this "
+			    "arbiter cannot break a tie",
+			    next, "it cannot be reached from %s%s%s", without, why[0] ? ": " : "",
+			    why);
+	if (others[0])
+		survey_find(survey, SURVEY_DEGRADED, "it cannot break a tie for those nodes",
+			    "if it stays so: check that its path or address leads to the same "
+			    "arbiter on all nodes",
+			    "on %s it is not the same disk or server that the cluster uses",
+			    others);
 }
 
 void survey_links(struct survey *survey)

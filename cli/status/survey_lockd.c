@@ -69,7 +69,7 @@ static void silence_explain(struct survey *survey, const struct err *err)
 			    "nothing is known about disks, locks and other nodes",
 			    err->rc == RC_PRIVILEGE ? "sudo holdfast status"
 						    : "journalctl -u lockd",
-			    "%s", err->text);
+			    "cannot query %s", err->text);
 	} else if (lockd_is_expected(survey)) {
 		survey_part(survey, "lockd", "", "stopped", "it does not run");
 		survey_find(survey, SURVEY_UNPROTECTED, NO_LOCKS,
@@ -77,7 +77,7 @@ static void silence_explain(struct survey *survey, const struct err *err)
 						    "options in /etc/default/lockd, and start it"
 						  : "systemctl start lockd; if it is active, it "
 						    "waits for a lock disk: journalctl -u lockd",
-			    "%s", err->text);
+			    "cannot query %s", err->text);
 	} else {
 		survey_part(survey, "lockd", "", "not used", "it is not set up here");
 	}
@@ -127,8 +127,8 @@ static void unsafe_disk_report(struct survey *survey, const char *url, const jso
 		 survey->is_clustered ? "cmgetconf, change CLUSTER_LOCK_LUN, cmapplyconf"
 				      : "change --disk of lockd",
 		 member_text(unsafe, "next"));
-	survey_find(survey, SURVEY_UNPROTECTED, "two nodes could both win a lock", next, "%s: %s",
-		    url, member_text(unsafe, "text"));
+	survey_find(survey, SURVEY_UNPROTECTED, "two nodes could both win a lock", next,
+		    "%s is not safe as a lock disk: %s", url, member_text(unsafe, "text"));
 }
 
 static void disk_look(struct survey *survey, const json_t *disk)
@@ -146,8 +146,8 @@ static void disk_look(struct survey *survey, const json_t *disk)
 		    url[0] ? url : member_text(disk, "why"));
 	if (damage)
 		survey_find(survey, SURVEY_DEGRADED,
-			    "such records are not obeyed, but can hold up a takeover", DAMAGE_NEXT,
-			    "%s", damage);
+			    "lockd ignores such records, but they can delay a takeover",
+			    DAMAGE_NEXT, "it has bad records: %s", damage);
 	if (json_object_get(disk, "unsafe"))
 		unsafe_disk_report(survey, url, json_object_get(disk, "unsafe"));
 	if (strcmp(state, "good") == 0)
@@ -156,17 +156,18 @@ static void disk_look(struct survey *survey, const json_t *disk)
 	if (survey->is_clustered) {
 		survey_find(survey, SURVEY_DEGRADED,
 			    has_majority ? "locks depend on the other disks"
-					 : "commands go on, but this node can take no lock",
+					 : "running packages and commands continue, but this node "
+					   "cannot take a lock",
 			    next, "it does not work on this node (%s)",
 			    url[0] ? state : member_text(disk, "why"));
 		return;
 	}
 	survey_find(survey, has_majority ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
-		    has_majority ? "locks still work; the loss of one more disk ends them"
+		    has_majority ? "locks still work, but may not survive the loss of one more disk"
 		    : member_is(json_object_get(survey->lockd, "lease"), "expiry", "node")
 			    ? "too few disks are left: this machine is reset when its lease ends"
 			    : "too few disks are left: " NO_LOCKS,
-		    next, "%s",
+		    next, "it has failed: %s",
 		    !url[0]			  ? member_text(disk, "why")
 		    : strcmp(state, "hangs") == 0 ? "requests get no answer"
 		    : strcmp(state, "lost") == 0  ? "the connection is lost"
@@ -195,18 +196,20 @@ static int guard_disk_look(struct survey *survey, const json_t *guard, const jso
 		survey_find(
 			survey, SURVEY_ADVICE, "a takeover or a move takes that much longer",
 			"if no write can last that long, set IO_DRAIN_TIME, or --drain of lockd",
-			"%s can neither abort writes nor be reset, so a new holder waits %lld s "
-			"for them",
+			"%s can neither abort writes nor be reset, so a takeover waits %lld s for "
+			"pending writes",
 			url, member_number(disk, "drain_ms") / 1000);
 	if (member_is_true(disk, "leaky"))
-		survey_find(survey, SURVEY_DEGRADED, "a takeover needs another proof",
+		survey_find(survey, SURVEY_DEGRADED,
+			    "a takeover needs a fence device or a watchdog",
 			    "stop its users, turn thin_provisioning off in tgtd, and restart each "
 			    "lockd",
 			    "%s lets an ejected node discard data", url);
 	else if (json_is_false(reserves))
 		survey_find(survey, SURVEY_DEGRADED,
-			    "the disk keeps no writer out; a takeover needs another proof", next,
-			    "%s cannot reserve", url);
+			    "the disk cannot lock out a failed node, so a takeover needs a fence "
+			    "device or a watchdog",
+			    next, "%s cannot reserve (no SCSI-3 persistent reservations)", url);
 	else if (good == 0)
 		survey_find(survey, SURVEY_UNPROTECTED,
 			    "this node can neither use the data nor eject another node from it",
@@ -217,7 +220,8 @@ static int guard_disk_look(struct survey *survey, const json_t *guard, const jso
 			    url);
 	else if (problem[0] || !reserves)
 		survey_find(survey, SURVEY_DEGRADED, "this node may be unable to take the lock",
-			    next, "%s", problem[0] ? problem : "a disk was not examined yet");
+			    next, "a data disk is not ready: %s",
+			    problem[0] ? problem : "it was not examined yet");
 	return json_is_true(reserves) && good > 0;
 }
 
@@ -237,13 +241,13 @@ static void guard_look(struct survey *survey, const json_t *guard)
 	}
 	if (member_is(guard, "state", "abandoned"))
 		survey_find(survey, SURVEY_DEGRADED,
-			    "it may have been ejected, so it stays out of this lock",
+			    "this node may have been ejected, so it cannot take this lock",
 			    "start lockd with its former --guard and --node, or reboot",
-			    "this node has not given the data disks back");
+			    "this node has not released the data disks");
 	if (member_is(guard, "state", "ejected"))
 		survey_find(survey, SURVEY_DEGRADED,
-			    "it may hold old data in memory, so it stays out of this lock until it "
-			    "has rebooted",
+			    "it may have stale data in memory, so it cannot take this lock until "
+			    "it has rebooted",
 			    "systemctl reboot", "this node was ejected from the data disks");
 }
 
@@ -275,16 +279,17 @@ static void absence_look(struct survey *survey, const json_t *lock, const char *
 		next = "holdfast lock show NAMES";
 	if (member_is(lock, "fate", "unprovable"))
 		survey_find(survey, SURVEY_UNPROTECTED,
-			    "this node does not take the lock over until you act",
+			    "this node does not take the lock over until you break it",
 			    "holdfast lock break NAMES",
-			    "its holder %s %s, and nothing proves its end", node, absence);
+			    "its holder %s %s, and nothing proves that it has stopped", node,
+			    absence);
 	else if (member_is_true(lock, "by_ejection"))
 		survey_find(survey, SURVEY_DEGRADED,
 			    "a node that waits for the lock ejects the holder, and takes over",
 			    next, "its holder %s %s", node, absence);
 	else if (member_is(lock, "fate", "pending"))
 		survey_find(survey, SURVEY_DEGRADED,
-			    "the lock passes on once the holder's end is proven", next,
+			    "another node can take the lock when the holder has been fenced", next,
 			    "its holder %s %s", node, absence);
 	else
 		survey_find(survey, SURVEY_DEGRADED,
@@ -335,7 +340,7 @@ static void enforcement_look(struct survey *survey, const json_t *lock, const ch
 static void lock_look(struct survey *survey, const json_t *lock)
 {
 	const int is_ours = member_is(lock, "fate", "ours");
-	const char *waiter = is_ours ? "" : "; nothing waits here";
+	const char *waiter = is_ours ? "" : "; no command waits for it on this node";
 	char node[NAMED_TEXT_BYTES], since[32];
 
 	if (member_number(lock, "waiters") > 0)
@@ -360,12 +365,12 @@ static void given_up_look(struct survey *survey, const json_t *lock)
 	survey_part(survey, "lock", member_text(lock, "name"), "released", "by %s",
 		    member_text(lock, "node_name"));
 	/* A package may have the disks by hand. To break its lock is then no cure. */
-	survey_find(survey, SURVEY_DEGRADED, "the holder before may still write",
+	survey_find(survey, SURVEY_DEGRADED, "the previous holder may still write",
 		    member_is_true(lock, "by_ejection") ||
 				    package_has_copy(package, NULL, "detached")
 			    ? next
 			    : "holdfast lock break NAMES",
-		    "a takeover was given up");
+		    "a takeover of this lock was interrupted");
 }
 
 static void keyless_look(struct survey *survey, const json_t *lock)
@@ -375,25 +380,12 @@ static void keyless_look(struct survey *survey, const json_t *lock)
 	if (!is_held)
 		survey_part(survey, "lock", member_text(lock, "name"), member_text(lock, "state"),
 			    "by %s", member_text(lock, "node_name"));
-	survey_find(
-		survey, SURVEY_DEGRADED, "this node is refused the lock",
-		is_held ? "let GUARDED_DISK lead to the same disks on all nodes"
-			: "if GUARDED_DISK leads to the right disks on every node: holdfast lock "
-			  "break NAMES",
-		"a data disk lacks its key: that is a copy with the same identifier, or its target "
-		"has lost the keys");
-}
-
-static int lock_has_row(const struct survey *survey, const char *name)
-{
-	const json_t *row;
-	size_t i;
-
-	json_array_foreach (survey->parts, i, row) {
-		if (member_is(row, "part", "lock") && member_is(row, "name", name))
-			return 1;
-	}
-	return 0;
+	survey_find(survey, SURVEY_DEGRADED, "this node cannot take the lock",
+		    is_held ? "let GUARDED_DISK lead to the same disks on all nodes"
+			    : "if GUARDED_DISK leads to the right disks on every node: holdfast "
+			      "lock break NAMES",
+		    "a data disk lacks its key: the disk is a clone with the same identifier, or "
+		    "the storage has lost its reservation keys");
 }
 
 /* lockd knows its own commands also when the lock disks cannot be read. */
@@ -403,7 +395,7 @@ static void own_locks_look(struct survey *survey)
 	size_t i;
 
 	json_array_foreach (json_object_get(survey->lockd, "held_here"), i, name) {
-		if (json_is_string(name) && !lock_has_row(survey, json_string_value(name)))
+		if (json_is_string(name) && !survey_row(survey, "lock", json_string_value(name)))
 			survey_part(survey, "lock", json_string_value(name), "held",
 				    "by this node, while its lease lasts");
 	}
@@ -436,7 +428,7 @@ static void locks_look(struct survey *survey)
 		if (why[0])
 			survey_find(survey, SURVEY_DEGRADED,
 				    "no node can take the lock until it is freed",
-				    "journalctl -u lockd", "its command is over, but %s", why);
+				    "journalctl -u lockd", "its command has exited, but %s", why);
 	}
 	json_decref(locks);
 }
@@ -452,7 +444,8 @@ static void cluster_lock_look(struct survey *survey)
 		return;
 	if (member_is(answer, "cause", rc_word(RC_PROTOCOL)))
 		survey_find(survey, SURVEY_UNPROTECTED, "this node cannot win the cluster lock",
-			    DAMAGE_NEXT, "%s", member_text(answer, "why"));
+			    DAMAGE_NEXT, "the cluster lock cannot be read: %s",
+			    member_text(answer, "why"));
 	json_decref(answer);
 	if (rpc_client_ask(&lockd_daemon, "status", NULL, ANSWER_MS, &answer, &err))
 		return;

@@ -5,6 +5,8 @@
  * base/forecast.h answers for a configuration. Here it gets only what works at present: the votes that count, the
  * arbiters that answer, the fence devices that are not known to be broken, the watchdogs that the view relies on.
  */
+#include <sys/param.h>
+
 #include "base/forecast.h"
 #include "cli/common/members.h"
 #include "cli/package/takeover.h"
@@ -66,25 +68,63 @@ static struct forecast_failure failure_of(const struct survey *survey, struct cl
 	return failure;
 }
 
-/* The proofs that are possible, as words and as a new array. */
-static json_t *proofs_tell(const struct forecast *forecast, char text[TEXT_BYTES])
+/* The proofs that are possible, as a new array. */
+static json_t *proofs_json(const struct forecast *forecast)
 {
 	json_t *proofs = json_array();
 
 	for (size_t m = 0; m < FORECAST_METHODS; m++) {
 		const struct forecast_proof *it = &forecast->proofs[m];
 
-		if (!it->is_possible)
-			continue;
-		survey_clause(text, TEXT_BYTES, "; ", "%s proves %s in %.1f to %.1f s", it->method,
-			      it->proves, (double)it->total.least_ms / 1e3,
-			      (double)it->total.most_ms / 1e3);
-		json_array_append_new(proofs, json_pack("{s:s, s:s, s:I, s:I}", "means", it->method,
+		if (it->is_possible)
+			json_array_append_new(proofs,
+					      json_pack("{s:s, s:s, s:I, s:I}", "means", it->method,
 							"proves", it->proves, "least_ms",
 							(json_int_t)it->total.least_ms, "most_ms",
 							(json_int_t)it->total.most_ms));
 	}
 	return proofs;
+}
+
+static int64_t proof_ms(const struct forecast *forecast, enum forecast_method method)
+{
+	return forecast->proofs[method].is_possible ? forecast->proofs[method].total.least_ms
+						    : SURVEY_NEVER;
+}
+
+/* Each step takes the quickest means. Stores are assumed to answer at once. */
+static struct survey_takeover takeover_of(const struct forecast *forecast, bool must_eject)
+{
+	const int64_t power_ms = proof_ms(forecast, FORECAST_POWER);
+	const int64_t watchdog_ms = proof_ms(forecast, FORECAST_WATCHDOG);
+	const int64_t node_ms = MIN(power_ms, watchdog_ms);
+
+	return (struct survey_takeover){
+		.view_ms = forecast->detect.least_ms + forecast->decide.least_ms,
+		.node_ms = node_ms,
+		.disks_ms = must_eject ? MIN(power_ms, proof_ms(forecast, FORECAST_RESERVATION))
+				       : node_ms,
+		.addresses_ms = MIN(node_ms, proof_ms(forecast, FORECAST_LIFETIME)),
+	};
+}
+
+static void fencing_describe(const struct forecast *forecast, const char *name,
+			     char text[TEXT_BYTES])
+{
+	static const char *const means[FORECAST_METHODS] = {
+		[FORECAST_RESERVATION] = "disk reservations",
+		[FORECAST_POWER] = "its fence device",
+		[FORECAST_WATCHDOG] = "its watchdog",
+	};
+	char list[TEXT_BYTES] = "";
+
+	for (size_t m = 0; m < FORECAST_METHODS; m++)
+		if (means[m] && forecast->proofs[m].is_possible)
+			survey_clause(list, sizeof list, ", ", "%s", means[m]);
+	if (list[0])
+		survey_clause(text, TEXT_BYTES, "; ", "%s would be fenced by %s", name, list);
+	else
+		survey_clause(text, TEXT_BYTES, "; ", "nothing could fence %s", name);
 }
 
 /* Neither a fence device nor the watchdog would prove that the node has ended. */
@@ -102,78 +142,67 @@ static void unproven_tell(struct survey *survey, const struct cluster_conf *conf
 	if (package)
 		survey_find(survey, SURVEY_UNPROTECTED, "the takeover would wait for an operator",
 			    TAKEOVER_WAYS_OUT,
-			    "nothing could prove that package %s has ended there%s", package,
+			    "nothing could prove that package %s has stopped there%s", package,
 			    because);
 	else if (proves_data)
 		survey_find(survey, SURVEY_DEGRADED,
-			    "all else, and its return, would wait for an operator",
-			    "give it a fence device that works, or let a watchdog prove its end; "
-			    "see man holdfast.conf",
-			    "only guarded data could be taken over%s", because);
+			    "anything that is not on guarded disks would wait for an operator, and "
+			    "so would the node's return",
+			    "give it a fence device that works, or a watchdog that counts as "
+			    "proof; see man holdfast.conf",
+			    "it could be fenced only from the guarded disks%s", because);
 	else if (has_only_packages)
-		survey_find(survey, SURVEY_DEGRADED, "its return would wait for an operator",
-			    "give it a fence device that works", "nothing could prove its end%s",
+		survey_find(survey, SURVEY_DEGRADED,
+			    "it could rejoin only after holdfast cluster confirm",
+			    "give it a fence device that works", "nothing could fence it%s",
 			    because);
 	else
 		survey_find(survey, SURVEY_UNPROTECTED, "the takeover would wait for an operator",
 			    because[0] ? TAKEOVER_WAYS_OUT
-				       : "mend its fence device, its watchdog or the data disks",
-			    "nothing could prove its end%s", because);
+				       : "repair its fence device, its watchdog or the data disks",
+			    "nothing could fence it%s", because);
 }
 
 static void takeover_look(struct survey *survey, const struct cluster_conf *conf, const char *name,
 			  struct forecast *forecast, char text[TEXT_BYTES])
 {
-	const struct forecast_proof *by = forecast->proofs;
-	const int has_power = by[FORECAST_POWER].is_possible;
-	const int must_eject = conf->guards_count && survey_must_eject(survey);
-	const int proves_data =
-		has_power || by[must_eject ? FORECAST_RESERVATION : FORECAST_WATCHDOG].is_possible;
-	const int proves_rest = has_power || by[FORECAST_WATCHDOG].is_possible;
+	const bool must_eject = conf->guards_count && survey_must_eject(survey);
+	const struct survey_takeover takeover = takeover_of(forecast, must_eject);
+	const bool has_power = forecast->proofs[FORECAST_POWER].is_possible;
+	const bool proves_data = takeover.disks_ms != SURVEY_NEVER;
+	const bool proves_rest = takeover.node_ms != SURVEY_NEVER;
 	const char *doubt = member_text(
 		json_object_get(json_object_get(survey->reports, name), "watchdog"), "doubt");
-	json_t *proofs;
+	json_t *row;
 
 	if (survey->is_unprivileged) {
 		survey_part(survey, "loss", name, "unknown",
-			    "only root sees what could prove its end");
+			    "only root can see how it would be fenced");
 		return;
 	}
 	if (!must_eject)
 		forecast->proofs[FORECAST_WATCHDOG].proves = "all";
-	proofs = proofs_tell(forecast, text);
-	survey_part(survey, "loss", name,
-		    !proves_data  ? "waits"
-		    : proves_rest ? "takeover"
-				  : "data only",
-		    "%s", text);
-	object_put(survey->out, json_array_get(survey->parts, json_array_size(survey->parts) - 1),
-		   "proofs", proofs);
+	fencing_describe(forecast, name, text);
+	row = survey_part(survey, "loss", name,
+			  !proves_data	? "waits"
+			  : proves_rest ? "takeover"
+					: "data only",
+			  "%s", text);
+	object_put(survey->out, row, "proofs", proofs_json(forecast));
 	if (!proves_rest)
 		unproven_tell(survey, conf, name, proves_data);
 	else if (!proves_data)
 		survey_find(survey, SURVEY_UNPROTECTED, "the takeover would wait for an operator",
-			    "mend its fence device, its watchdog or the data disks",
-			    "nothing could prove its end");
+			    "repair its fence device, its watchdog or the data disks",
+			    "nothing could fence it from the guarded disks");
 	else if (!has_power && doubt[0])
 		survey_find(survey, SURVEY_ADVICE,
-			    "a node that was only paused, or whose kernel hung, may resume beside "
-			    "its successor",
+			    "a node that was only paused, or whose kernel hung, may resume after "
+			    "another node has taken over",
 			    "give it a fence device that works; see man holdfast.conf",
-			    "by WATCHDOG_PROOF yes only time would prove its end, but it %s",
+			    "WATCHDOG_PROOF yes allows a takeover on a timeout alone, but it %s",
 			    doubt);
-}
-
-static int has_slow_member(const json_t *status)
-{
-	const json_t *node;
-	size_t i;
-
-	json_array_foreach (json_object_get(status, "nodes"), i, node) {
-		if (survey_is_slow(node))
-			return 1;
-	}
-	return 0;
+	survey_failovers(survey, name, &takeover);
 }
 
 /* S5: a node with an old configuration gives no proof, and takes no lock. */
@@ -213,6 +242,26 @@ static int has_coming_arbiter(const struct survey *survey)
 	return has_one;
 }
 
+static const char *outage_next(const struct survey *survey, char text[TEXT_BYTES])
+{
+	const json_t *node;
+	size_t i;
+
+	if (has_coming_arbiter(survey))
+		return "wait: lockd has just started, and does not use the lock disk yet";
+	json_array_foreach (json_object_get(survey->cluster, "nodes"), i, node) {
+		if (!member_is(node, "state", "member") || !member_is_true(node, "slow"))
+			continue;
+		snprintf(text, TEXT_BYTES,
+			 "on %s: free space in /var/lib/holdfast, or repair its disk",
+			 member_text(node, "name"));
+		return text;
+	}
+	return survey_mtu_next(
+		survey,
+		"bring back the arbiter or node that is missing; see holdfast quorum explain");
+}
+
 static void loss_look(struct survey *survey, struct cluster_conf *conf, const json_t *node)
 {
 	const size_t members = member_count(survey->cluster, "members");
@@ -223,8 +272,9 @@ static void loss_look(struct survey *survey, struct cluster_conf *conf, const js
 
 	if (members == 1) {
 		survey_part(survey, "loss", name, "outage", "no node is left");
-		survey_find(survey, SURVEY_DEGRADED, "nobody would take over",
+		survey_find(survey, SURVEY_UNPROTECTED, "no node would take over",
 			    "bring another node back", "it is the only member");
+		survey_failovers(survey, name, nullptr);
 		return;
 	}
 	forecast_make(&forecast, conf, &failure);
@@ -233,28 +283,23 @@ static void loss_look(struct survey *survey, struct cluster_conf *conf, const js
 	if (members > 4)
 		snprintf(text, sizeof text, "the other %zu", members - 1);
 	survey_clause(text, sizeof text, " ", "would %s (%s)",
-		      forecast.goes_on ? "go on" : "lose quorum", forecast.why);
-	if (forecast.goes_on && others_have_old_config(survey, name)) {
+		      forecast.goes_on ? "keep quorum" : "lose quorum", forecast.why);
+	if (!forecast.goes_on) {
+		survey_part(survey, "loss", name, "outage", "%s", text);
+		survey_find(survey, SURVEY_UNPROTECTED, "the whole cluster would stop",
+			    outage_next(survey, text), "the other nodes would lose quorum (%s)",
+			    forecast.why);
+		survey_failovers(survey, name, nullptr);
+	} else if (others_have_old_config(survey, name)) {
 		survey_part(survey, "loss", name, "waits", "%s", text);
-		survey_find(survey, SURVEY_DEGRADED, "the takeover would wait until one has",
+		survey_find(survey, SURVEY_UNPROTECTED,
+			    "the takeover would wait until another node has loaded it",
 			    "holdfast status --watch; if it stays so: holdfast explain",
 			    "no other node has the newest configuration");
-		return;
-	}
-	if (forecast.goes_on) {
+		survey_failovers(survey, name, nullptr);
+	} else {
 		takeover_look(survey, conf, name, &forecast, text);
-		survey_packages_lose(survey, name);
-		return;
 	}
-	survey_part(survey, "loss", name, "outage", "%s", text);
-	/* A slow member is no worse than one that is down. */
-	survey_find(survey, has_slow_member(survey->cluster) ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
-		    "the whole cluster would stop",
-		    has_coming_arbiter(survey)
-			    ? "wait: lockd watches its slot on the lock disk before it uses it"
-			    : "bring back the arbiter or node that is missing; see holdfast quorum "
-			      "explain",
-		    "the rest would have %s", forecast.why);
 }
 
 void survey_losses(struct survey *survey)
@@ -271,7 +316,7 @@ void survey_losses(struct survey *survey)
 			      strlen(member_text(answer, "text")), &err)) {
 		survey_part(survey, "loss", "", "unknown", "the configuration could not be read");
 		survey_find(survey, SURVEY_DEGRADED, "it is not known what a failure would do",
-			    "cmgetconf", "%s", err.text);
+			    "cmgetconf", "the configuration cannot be read: %s", err.text);
 	} else {
 		json_array_foreach (json_object_get(survey->cluster, "nodes"), i, node) {
 			if (member_has(survey->cluster, "members", member_text(node, "name")))

@@ -10,7 +10,6 @@
 #include "cli/status/survey.h"
 #include "host/json.h"
 
-#define NO_WATCHDOG "no watchdog"
 #define WATCHDOG_NEXT                                                                              \
 	"run watchdogd there, and lockd without --watchdog off; softdog and the watchdog of a "    \
 	"virtual machine count only with lockd --watchdog-proof"
@@ -55,7 +54,7 @@ static void node_look(struct survey *survey, const json_t *node, const char *sta
 			    means[0] ? means + 2 : "nothing");
 	if (!means[0] && !survey->is_guarded)
 		survey_find(survey, SURVEY_UNPROTECTED,
-			    "if it hangs, nothing stops it, and its locks do not pass on",
+			    "if it hangs, nothing stops it, and no other node can take its locks",
 			    WATCHDOG_NEXT, "no watchdog, no working fence device, no reservations");
 	else if (!has_watchdog)
 		survey_find(survey, SURVEY_DEGRADED,
@@ -63,7 +62,7 @@ static void node_look(struct survey *survey, const json_t *node, const char *sta
 				    ? "if it hangs, its processes may run on; only a node with the "
 				      "same --guard can eject it"
 				    : "if it fails, its locks wait until somebody fences it",
-			    WATCHDOG_NEXT, NO_WATCHDOG);
+			    WATCHDOG_NEXT, "no watchdog");
 	if (json_object_size(survey->targets) > 0 && !json_object_get(survey->targets, name))
 		survey_find(survey, SURVEY_ADVICE, "its power cannot be cut",
 			    "add NODE_NAME and FENCE_LEVEL; see man holdfast.conf",
@@ -89,11 +88,14 @@ static void peer_look(struct survey *survey, const json_t *peer)
 	char next[512] = "";
 
 	node_look(survey, peer, state, member_number(peer, "watchdog_ms") > 0);
-	if (member_is_true(peer, "duplicate") || member_is_true(peer, "undead"))
+	if (member_is_true(peer, "duplicate"))
 		survey_find(survey, SURVEY_UNPROTECTED, "a command may run twice",
-			    "find the copied or resumed machine, and switch it off", "%s",
-			    member_is_true(peer, "duplicate") ? "two machines write its heartbeat"
-							      : "it writes again after its end");
+			    "find the copied machine, and switch it off",
+			    "two machines write its heartbeat");
+	else if (member_is_true(peer, "undead"))
+		survey_find(survey, SURVEY_UNPROTECTED, "a command may run twice",
+			    "find the resumed machine, and switch it off",
+			    "it writes heartbeats again after it was declared dead");
 	else if (member_is(peer, "power_off", "void"))
 		survey_find(survey, SURVEY_UNPROTECTED,
 			    "its fence device may switch another machine",
@@ -111,11 +113,12 @@ static void peer_look(struct survey *survey, const json_t *peer)
 	if (strcmp(state, "off") == 0)
 		survey_find(survey, SURVEY_DEGRADED, "it cannot take over",
 			    "holdfast fence on NAMES", "it was fenced, and is not back");
+	else if (member_is_true(peer, "was_alive"))
+		survey_find(survey, SURVEY_DEGRADED, "it cannot take over", next,
+			    "its heartbeat has stopped");
 	else
-		survey_find(survey, SURVEY_DEGRADED, "it cannot take over", next, "%s",
-			    member_is_true(peer, "was_alive")
-				    ? "its heartbeat has stopped"
-				    : "no heartbeat since this node joined");
+		survey_find(survey, SURVEY_DEGRADED, "it cannot take over", next,
+			    "no heartbeat since this node joined");
 }
 
 void survey_nodes(struct survey *survey)
@@ -130,14 +133,14 @@ void survey_nodes(struct survey *survey)
 		survey_find(survey, SURVEY_UNPROTECTED, "this machine is about to be reset",
 			    "holdfast watchdog status", "lockd cannot renew its watchdog");
 	json_array_foreach (peers, i, peer) {
-		others += !member_is(peer, "state", "left");
+		others += member_is(peer, "state", "alive");
 	}
 	if (others == 0 && member_is(status, "state", "active") && health_has_majority(status))
-		survey_find(survey, SURVEY_DEGRADED, "nobody takes over if it fails",
-			    "start lockd on another node", "it is the only node");
+		survey_find(survey, SURVEY_UNPROTECTED, "no node would take over if it failed",
+			    "start lockd on another node", "it is the only node that is alive");
 	json_array_foreach (peers, i, peer) {
 		peer_look(survey, peer);
 	}
 	/* A failure is more urgent than a gap in the setup. */
-	survey_demote(survey, NO_WATCHDOG);
+	survey_demote(survey, "no watchdog");
 }

@@ -1,68 +1,59 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * survey_packages.c - the packages, and what the loss of a node would do to them; see survey.h.
+ * survey_packages.c - the packages, and whether those run that should; see survey.h.
  */
 #include "cli/package/packages.h"
 #include "cli/status/survey.h"
-#include "cluster/client/clusterd_client_io.h"
+#include "failover/package_wire.h"
 
-enum { TEXT_BYTES = 1024, NAMED_MAX = 4, HERE_MS = 2000 };
+constexpr size_t TEXT_BYTES = 1024;
 
-/* The command gets the package's own name: NAMES would become a host list, which it does not take. */
-static void tell(struct survey *survey, const json_t *package, const char *cause,
-		 const char *effect, const char *command)
+static void instance_look(struct survey *survey, const json_t *package, const json_t *instance)
 {
+	const char *node = member_text(instance, "name");
 	char next[TEXT_BYTES];
 
-	snprintf(next, sizeof next, "%s %s", command, member_text(package, "name"));
-	survey_find(survey, SURVEY_DEGRADED, effect, next, "%s", cause);
-}
-
-static void copy_look(struct survey *survey, const json_t *package, const json_t *copy)
-{
-	const char *node = member_text(copy, "name");
-	char cause[160], command[256];
-
-	if (member_is(copy, "state", "blocked")) {
-		snprintf(cause, sizeof cause, "it could not be stopped on %s", node);
-		tell(survey, package, cause, "it cannot start elsewhere",
-		     "free what it holds, or reboot that node; holdfast package log");
-	} else if (member_is_true(copy, "leftovers")) {
-		snprintf(cause, sizeof cause, "it may have left something on %s", node);
-		snprintf(command, sizeof command, "clear it away, then: cmmodpkg -e -n %s", node);
-		tell(survey, package, cause,
-		     "that counts as a copy, and may hold up starts and promotions", command);
-	} else if (member_is_true(copy, "revoked")) {
-		snprintf(cause, sizeof cause, "it did not stop on %s, and has given up its disks",
+	if (member_is(instance, "state", "blocked")) {
+		survey_find(survey, SURVEY_DEGRADED, "it cannot start elsewhere",
+			    "free what it holds, or reboot that node; holdfast package log NAMES",
+			    "it could not be stopped on %s", node);
+	} else if (member_is_true(instance, "leftovers")) {
+		snprintf(next, sizeof next, "clean up on %s, then: cmmodpkg -e -n %s NAMES", node,
 			 node);
-		snprintf(command, sizeof command,
-			 "reboot that node; if it stays off: cmmodpkg -e -n %s", node);
-		tell(survey, package, cause, "it may still run there, and its rivals wait",
-		     command);
-	} else if (member_is_true(copy, "unseen")) {
-		snprintf(cause, sizeof cause, "an earlier boot of %s ran it without the cluster",
+		survey_find(
+			survey, SURVEY_DEGRADED,
+			"it counts as still running there, which may block starts and promotions",
+			next, "it did not stop cleanly on %s", node);
+	} else if (member_is_true(instance, "revoked")) {
+		snprintf(next, sizeof next, "reboot %s; if it stays off: cmmodpkg -e -n %s NAMES",
+			 node, node);
+		survey_find(survey, SURVEY_DEGRADED,
+			    "it may still run there, and packages that conflict with it wait", next,
+			    "it did not stop on %s, and has given up its disks", node);
+	} else if (member_is_true(instance, "unseen")) {
+		snprintf(next, sizeof next,
+			 "if that machine has rebooted or is off: holdfast package forget NAMES %s",
 			 node);
-		snprintf(command, sizeof command,
-			 "if that machine has rebooted or is off: holdfast package forget %s %s",
-			 member_text(package, "name"), node);
-		survey_find(survey, SURVEY_DEGRADED, "it starts nowhere", command, "%s", cause);
+		survey_find(survey, SURVEY_DEGRADED, "it cannot start on any node", next,
+			    "an earlier boot of %s ran it without the cluster", node);
 	} else if (member_is(package, "by_hand", node)) {
-		snprintf(cause, sizeof cause, "it runs by hand on %s", node);
-		tell(survey, package, cause, "it does not fail over",
-		     "with quorum: holdfast package give-back");
-	} else if (member_is(copy, "state", "detached")) {
+		survey_find(survey, SURVEY_DEGRADED, "it does not fail over",
+			    "with quorum: holdfast package give-back NAMES",
+			    "it runs by hand on %s", node);
+	} else if (member_is(instance, "state", "detached")) {
 		survey_find(survey, SURVEY_DEGRADED, "it does not fail over",
 			    "on that node: holdfast package attach, or give-back; if it is off, "
 			    "see holdfast package forget",
 			    "it runs on %s without the cluster", node);
-	} else if (member_count(package, "on") && !member_is_true(copy, "switching") &&
-		   member_number(copy, "failures")) {
-		const char *failure = package_failure_words(copy);
+	} else if (member_count(package, "on") && !member_is_true(instance, "switching") &&
+		   member_number(instance, "failures")) {
+		const char *failure = package_failure_words(instance);
 
-		snprintf(cause, sizeof cause, "it has failed on %s (%s)", node,
-			 *failure ? failure : "see holdfast explain");
-		tell(survey, package, cause, "it does not return there within its failure_window",
-		     "mend the cause, then: holdfast package start");
+		survey_find(survey, SURVEY_DEGRADED,
+			    "it does not return there within its failure_window",
+			    "fix the cause, then: holdfast package start NAMES",
+			    "it has failed on %s (%s)", node,
+			    *failure ? failure : "see holdfast explain");
 	}
 }
 
@@ -76,18 +67,135 @@ static void script_look(struct survey *survey, const json_t *script, const char 
 				: "a failover to that node would fail",
 			member_text(script, "cure"), "it cannot start on %s: %s", node,
 			member_text(script, "found"));
+	else if (member_is(script, "effect", "differs"))
+		survey_find(survey, SURVEY_DEGRADED, "it gets only the resources that were applied",
+			    member_text(script, "cure"), "its control script differs on %s: %s",
+			    node, member_text(script, "found"));
 	else if (script)
 		survey_find(survey, SURVEY_DEGRADED, "it gets only the resources that were applied",
-			    member_text(script, "cure"), "its control script %s on %s: %s",
-			    member_is(script, "effect", "differs") ? "differs" : "is not known",
-			    node, member_text(script, "found"));
+			    member_text(script, "cure"),
+			    "its control script could not be checked on %s: %s", node,
+			    member_text(script, "found"));
+}
+
+bool survey_may_miss_packages(const struct survey *survey)
+{
+	return !member_is_true(survey->packages, "quorate") &&
+	       json_object_size(survey->reports) < member_count(survey->cluster, "nodes");
+}
+
+/* True if the admin has halted the package, each of its instances, or the whole cluster. */
+static bool is_stopped_by_admin(const struct survey *survey, const json_t *package)
+{
+	bool has_active_node = false, all_are_halted = member_count(package, "nodes") > 0;
+	const char *name;
+	json_t *it;
+	size_t i;
+
+	json_object_foreach (survey->reports, name, it) {
+		has_active_node |= member_is(it, "state", "member") ||
+				   member_is(it, "state", "joining");
+	}
+	json_array_foreach (json_object_get(package, "nodes"), i, it) {
+		all_are_halted &= member_is_true(it, "halted");
+	}
+	return member_is_true(package, "halted") || all_are_halted || !has_active_node;
+}
+
+/* A start that is under way or planned is an ordinary one, unless it waits for one of these. */
+static bool start_is_held_up(const struct survey *survey, const json_t *package)
+{
+	bool is_held_up = member_text(package, "awaits")[0] ||
+			  package_has_copy(package, nullptr, "lost") ||
+			  package_flagged_node(package, "leftovers") ||
+			  package_flagged_node(package, "revoked");
+	const json_t *instance;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, instance) {
+		is_held_up |= member_is(instance, "state", "starting") &&
+			      member_text(instance, "lacks")[0];
+	}
+	return is_held_up ||
+	       (member_is(package, "state", "start_wait") &&
+		(member_text(survey->packages, "held_up")[0] ||
+		 member_count(survey->packages, "absent") || json_object_size(survey->unfit)));
+}
+
+/* True if the package should run, and has no instance that does. */
+static bool is_down(const struct survey *survey, const json_t *package)
+{
+	if (member_is(package, "status", "up") || package_has_copy(package, nullptr, "running") ||
+	    package_has_copy(package, nullptr, "promoted") ||
+	    member_is(package, "state", "detached") || is_stopped_by_admin(survey, package) ||
+	    survey_may_miss_packages(survey))
+		return false;
+	if (member_is(package, "state", "halted"))
+		return member_is_true(package, "auto_run");
+	if (member_is(package, "state", "start_wait") || member_is(package, "state", "starting"))
+		return start_is_held_up(survey, package);
+	return !member_is(package, "state", "halting");
+}
+
+static bool has_failed(const json_t *package)
+{
+	return member_is(package, "state", "failed") || member_is(package, "state", "failing");
+}
+
+#define IS_DOWN "its service is down"
+#define AFTER_FAILURE                                                                              \
+	"fix what holdfast package log NAMES shows, then: holdfast package start NAMES"
+
+static void down_explain(struct survey *survey, const json_t *package)
+{
+	if (member_is_true(package, "maintenance"))
+		survey_find(survey, SURVEY_DOWN, IS_DOWN ", and nothing starts it",
+			    "holdfast package maintain --off NAMES",
+			    "it is in maintenance, and is not running");
+	else if (has_failed(package))
+		survey_find(survey, SURVEY_DOWN, IS_DOWN, AFTER_FAILURE, "it has failed");
+	else if (package_has_copy(package, nullptr, "lost"))
+		survey_find(survey, SURVEY_DOWN, IS_DOWN, "holdfast package why NAMES",
+			    "its node was lost, and it has not been taken over yet");
+	else
+		survey_find(survey, SURVEY_DOWN, IS_DOWN, "holdfast package why NAMES",
+			    "it should run, but does not");
+}
+
+/* It runs, but none of its instances is promoted or about to be. */
+static bool lacks_promotion(const json_t *package)
+{
+	return member_is(package, "type", "promotable") && member_is(package, "state", "running") &&
+	       (member_is_true(package, "settled") || package_has_copy(package, nullptr, "lost")) &&
+	       !package_has_copy(package, nullptr, "detached");
+}
+
+static void state_look(struct survey *survey, const json_t *package)
+{
+	if (is_down(survey, package))
+		down_explain(survey, package);
+	else if (member_is_true(package, "maintenance"))
+		survey_find(survey, member_count(package, "on") ? SURVEY_DEGRADED : SURVEY_ADVICE,
+			    "nothing restarts or moves it", "holdfast package maintain --off NAMES",
+			    "it is in maintenance");
+	else if (has_failed(package))
+		survey_find(survey, SURVEY_DEGRADED, "it may fail again", AFTER_FAILURE,
+			    "it has failed");
+	else if (lacks_promotion(package))
+		survey_find(survey, SURVEY_DOWN, "whatever needs the promoted instance is down",
+			    "holdfast package why NAMES; its agent must give one instance a "
+			    "promotion score",
+			    "no instance is promoted");
+	else if (member_is(package, "status", "up") && !member_is_true(package, "auto_run"))
+		survey_find(survey, SURVEY_DEGRADED, "it does not fail over", "cmmodpkg -e NAMES",
+			    "its auto_run is disabled");
 }
 
 static void package_look(struct survey *survey, const json_t *it)
 {
-	const int runs = member_count(it, "on") > 0;
-	char on[ADMIN_NAMES_BYTES], next[TEXT_BYTES];
-	const json_t *copy;
+	const bool runs = member_count(it, "on") > 0;
+	char on[ADMIN_NAMES_BYTES];
+	const json_t *instance;
 	size_t i;
 
 	if (runs && !member_is_true(survey->packages, "quorate") &&
@@ -96,44 +204,19 @@ static void package_look(struct survey *survey, const json_t *it)
 			    "was on %s when this node last had quorum", package_where(it, on));
 		return;
 	}
-	/* S1: the silent nodes may be a cluster, and run it. */
-	if (member_is(it, "state", "halted") && !member_is_true(survey->packages, "quorate") &&
-	    json_object_size(survey->reports) < member_count(survey->cluster, "nodes")) {
+	if (member_is(it, "state", "halted") && survey_may_miss_packages(survey)) {
 		survey_part(survey, "package", member_text(it, "name"), "unknown",
-			    "does not run here; the silent nodes may run it");
+			    "does not run here; the nodes that do not answer may run it");
 		return;
 	}
 	survey_part(survey, "package", member_text(it, "name"), member_text(it, "state"), "%s%s",
 		    runs ? "on " : "", runs ? package_where(it, on) : member_text(it, "why"));
-	json_array_foreach (json_object_get(it, "nodes"), i, copy) {
-		copy_look(survey, it, copy);
-		script_look(survey, json_object_get(copy, "script"), member_text(copy, "name"));
+	json_array_foreach (json_object_get(it, "nodes"), i, instance) {
+		instance_look(survey, it, instance);
+		script_look(survey, json_object_get(instance, "script"),
+			    member_text(instance, "name"));
 	}
-	snprintf(next, sizeof next, "holdfast package maintain --off %s", member_text(it, "name"));
-	if (member_is_true(it, "maintenance") && runs)
-		tell(survey, it, "it is in maintenance", "nothing restarts or moves it",
-		     "holdfast package maintain --off");
-	else if (member_is_true(it, "maintenance") && member_is_true(it, "auto_run"))
-		tell(survey, it, "it is in maintenance, and runs nowhere",
-		     "its service is down, and nothing starts it",
-		     "holdfast package maintain --off");
-	else if (member_is_true(it, "maintenance"))
-		survey_find(survey, SURVEY_ADVICE, "nothing restarts or moves it", next,
-			    "it is in maintenance");
-	else if (member_is(it, "state", "failed") || member_is(it, "state", "failing"))
-		tell(survey, it, "it has failed", "its service is down",
-		     "mend what holdfast package log shows, then: holdfast package start");
-	else if (!runs && (member_is_true(it, "auto_run") || member_is(it, "state", "lost")) &&
-		 member_is_true(survey->packages, "quorate"))
-		tell(survey, it, "it runs nowhere", "its service is down", "holdfast package why");
-	else if (member_is(it, "type", "promotable") && member_is(it, "state", "running") &&
-		 member_is_true(it, "settled") && !package_flagged_node(it, "leftovers") &&
-		 !package_has_copy(it, NULL, "detached"))
-		tell(survey, it, "no copy is promoted; its agent must give one a score",
-		     "what needs the promoted copy is down", "holdfast package log");
-	else if (member_is(it, "status", "up") && !member_is_true(it, "auto_run"))
-		tell(survey, it, "its auto_run is disabled", "it does not fail over",
-		     "cmmodpkg -e");
+	state_look(survey, it);
 }
 
 static void standby_link_tell(struct survey *survey, json_t *package, const char *node)
@@ -141,7 +224,8 @@ static void standby_link_tell(struct survey *survey, json_t *package, const char
 	member_add(package, "unlinked", node);
 	if (member_count(package, "on"))
 		survey_find(survey, SURVEY_DEGRADED, "a failover to that node would fail",
-			    "mend the link", "the network of its address has no link on %s", node);
+			    "repair the link", "the network of its address has no link on %s",
+			    node);
 }
 
 /* `heres`: by name of node, its answer to "packages-here". */
@@ -169,8 +253,8 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 			 member_text(package, "name"));
 		if (member_has(here, "unkept", member_text(package, "name")))
 			survey_find(survey, SURVEY_DEGRADED,
-				    "it is not watched, and cannot be moved", next,
-				    "its keeper on %s keeps ending, or its files cannot be read",
+				    "it is not monitored, and cannot be moved", next,
+				    "its keeper on %s keeps exiting, or its files cannot be read",
 				    node);
 		else if (doing)
 			survey_find(survey, SURVEY_DEGRADED, "a part of its service is down", next,
@@ -184,7 +268,9 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 		if (member_has(here, "misfits", member_text(package, "name")))
 			survey_find(survey, SURVEY_DEGRADED, "it cannot be attached",
 				    "there: holdfast package give-back --stop",
-				    "its copy on %s uses more than the cluster's file names", node);
+				    "its detached instance on %s uses resources that its "
+				    "configuration does not list",
+				    node);
 		if (group[0])
 			survey_find(survey, SURVEY_DEGRADED,
 				    "while a disk is missing, it cannot start again on any node",
@@ -192,9 +278,10 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 				    "else lvconvert --repair and vgreduce --removemissing",
 				    "a mirror in its volume group %s is broken on %s", group, node);
 		if (stray[0])
-			survey_find(survey, SURVEY_DEGRADED, "two nodes may write its data",
-				    "end that now, and keep it from coming back at the boot",
-				    "its %s on %s too, outside the cluster", stray, node);
+			survey_find(
+				survey, SURVEY_UNPROTECTED, "two nodes may write its data",
+				"stop or unmount it there now, and keep it from starting at boot",
+				"its %s on %s too, outside the cluster", stray, node);
 		if (address[0] && !member_has(package, "on", node))
 			standby_link_tell(survey, package, node);
 		else if (address[0])
@@ -228,14 +315,15 @@ static void outlasted_look(struct survey *survey, const char *node, const json_t
 		const int runs = member_is_true(it, "runs");
 
 		snprintf(next, sizeof next,
-			 "undo its start there; if nothing is left, remove "
+			 "stop the resource there by hand, then remove "
 			 "/var/lib/holdfast/packages/%s",
 			 member_text(it, "record"));
 		survey_part(survey, "agent", member_text(it, "agent"), runs ? "stray" : "unknown",
 			    "of package %s, on %s", member_text(it, "package"), node);
 		survey_find(survey, runs ? SURVEY_DEGRADED : SURVEY_ADVICE,
-			    "it may act on two nodes", next, "it %s outlasted a crash of %s",
-			    runs ? "has" : "may have", node);
+			    "the resource may be active on two nodes", next,
+			    "its resource %s survived a crash of %s", runs ? "has" : "may have",
+			    node);
 	}
 }
 
@@ -246,12 +334,14 @@ static void daemons_look(struct survey *survey, json_t *heres)
 
 	json_object_foreach (heres, node, here) {
 		outlasted_look(survey, node, here);
+		if (member_text(here, "full")[0] || member_text(here, "unwritten")[0])
+			object_put_boolean(survey->out, survey->unfit, node, true);
 		if (member_text(here, "full")[0]) {
 			survey_part(survey, "packaged", node, "full", "%s",
 				    member_text(here, "full"));
 			survey_find(survey, SURVEY_DEGRADED,
 				    "a failover to that node would fail or wait",
-				    "on NAMES: see df and df -i, and make room",
+				    "on NAMES: see df and df -i, and free some space",
 				    "it has no room for a package");
 		}
 		if (member_text(here, "sealed")[0]) {
@@ -260,16 +350,16 @@ static void daemons_look(struct survey *survey, json_t *heres)
 			survey_find(survey, SURVEY_DEGRADED,
 				    "a container that uses it there finds no data",
 				    "on NAMES: remove the containers that have it; if it stays, "
-				    "see \"Containers and sandboxes\" in packages.md",
-				    "a stop has sealed a named volume, and its engine has not "
-				    "unmounted that");
+				    "see \"Containers\" in the guide's disks.md",
+				    "a container volume is still covered by the empty mount that a "
+				    "package's stop put over it");
 		}
 		if (member_is_true(here, "unreadable")) {
 			survey_part(survey, "packaged", node, "outdated", "of another version");
 			survey_find(survey, SURVEY_DEGRADED,
-				    "that package does not fail over to there",
-				    "on NAMES: install the version that has applied it; holdfast "
-				    "explain has the line",
+				    "that package cannot fail over to this node",
+				    "on NAMES: install the same version of Holdfast as on the "
+				    "other nodes; holdfast explain shows the setting",
 				    "it cannot read a package in the log");
 		}
 		if (!member_text(here, "unwritten")[0])
@@ -279,133 +369,58 @@ static void daemons_look(struct survey *survey, json_t *heres)
 		survey_find(
 			survey, SURVEY_DEGRADED,
 			"no package moves from or to there, and what is shown may be out of date",
-			"let NAMES reach the other nodes by TCP, or halt it; if state folders are "
-			"full, make room",
+			survey_mtu_next(survey,
+					"let NAMES reach the other nodes by TCP, or halt it; if "
+					"/var/lib/holdfast is full on a node, free some space"),
 			"it cannot write to the log");
 	}
 }
 
-void survey_packages(struct survey *survey)
+void survey_packages(struct survey *survey, json_t *packages)
 {
-	json_t *heres = NULL, *it;
+	json_auto_t *chosen = json_pack("{s:O*}", "packages", packages), *heres = nullptr;
+	json_t *it;
 	size_t i;
 
 	if (!member_is_true(survey->cluster, "packages"))
 		return;
-	packages_update(survey->cluster, survey->packages);
-	packages_scripts_add(survey->cluster, survey->packages);
+	packages_scripts_add(survey->cluster, chosen);
 	json_array_foreach (survey->packages ? json_object_get(survey->packages, "absent")
 					     : json_object_get(survey->cluster, "members"),
 			    i, it) {
 		absence_tell(survey, json_string_value(it) ?: "",
 			     survey->packages ? "" : survey->packages_err.text);
 	}
-	if (member_text(survey->packages, "held_up")[0])
-		survey_find(survey, SURVEY_DEGRADED, "no package starts or fails over",
-			    "see holdfast package list", "%s",
+	if (member_text(survey->packages, "held_up")[0]) {
+		survey_part(survey, "packaged", "", "held up", "starts no package");
+		survey_find(survey, SURVEY_UNPROTECTED, "no package starts or fails over",
+			    "see holdfast package list", "all starts are held up: %s",
 			    member_text(survey->packages, "held_up"));
+	}
 	if (survey->packages)
-		heres = clusterd_ask_all(survey->cluster, "packages-here", HERE_MS);
+		heres = packages_heres(survey->cluster);
 	daemons_look(survey, heres);
-	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
+	json_array_foreach (packages, i, it) {
 		package_look(survey, it);
 		resources_look(survey, it, heres);
 	}
-	json_decref(heres);
 }
 
-static void fate_tell(const json_t *fates, const char *key, const char *fate, const char *node,
-		      char text[TEXT_BYTES])
+bool survey_start_would_fail(const struct survey *survey, const json_t *package, const char *node)
 {
-	char names[TEXT_BYTES];
-
-	if (member_count(fates, key) > NAMED_MAX)
-		survey_clause(text, TEXT_BYTES, "; ", "%zu packages would %s%s",
-			      member_count(fates, key), fate, node);
-	else if (member_count(fates, key))
-		survey_clause(text, TEXT_BYTES, "; ", "%s would %s%s",
-			      member_list(fates, key, names, sizeof names), fate, node);
+	return script_fails_start(
+		       json_object_get(member_named(package, "nodes", node), "script")) ||
+	       member_has(package, "unlinked", node) || member_is_true(survey->unfit, node);
 }
 
-/* Does its takeover need the fence device or the watchdog of the lost node? */
-static bool needs_proof(const struct survey *survey, const json_t *package)
+int survey_package_read(const struct survey *survey, const char *name, struct package *package,
+			struct err *err)
 {
-	return !member_is(package, "type", "multi_node") &&
-	       (member_is_true(package, "needs_end_proof") ||
-		(member_is_true(package, "guarded") && !survey->can_eject));
-}
+	json_auto_t *answer = packages_pages("package-public-config",
+					     json_pack("{s:s, s:O*}", "name", name, "on",
+						       json_object_get(survey->packages, "asked")),
+					     "", err);
+	const char *text = member_text(answer, "text");
 
-const char *survey_package_needing_proof(const struct survey *survey, const char *node)
-{
-	const json_t *it;
-	size_t i;
-
-	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
-		if (needs_proof(survey, it) && member_has(it, "on", node) &&
-		    member_count(it, "nodes") > 1)
-			return member_text(it, "name");
-	}
-	return nullptr;
-}
-
-void survey_packages_lose(struct survey *survey, const char *node)
-{
-	json_t *row = json_array_get(survey->parts, json_array_size(survey->parts) - 1), *plan,
-	       *starts, *it;
-	const bool lacks_proof = member_is(row, "state", "data only") ||
-				 member_is(row, "state", "waits");
-	char text[TEXT_BYTES] = "", stranded[TEXT_BYTES] = "";
-	const char *target;
-	struct err err;
-	size_t i;
-
-	if (!member_count(survey->packages, "packages"))
-		return;
-	plan = packages_plan(survey->packages, "lose", json_pack("[s]", node), &err);
-	if (!plan) {
-		survey_find(survey, SURVEY_DEGRADED, "it is not known what its packages would do",
-			    "holdfast package plan --lose NAMES", "%s", err.text);
-		return;
-	}
-	starts = member_made(row, "starts", json_object);
-	json_array_foreach (json_object_get(plan, "steps"), i, it) {
-		const char *name = member_text(it, "package"), *to = member_text(it, "node");
-		const json_t *package = member_named(survey->packages, "packages", name);
-		const json_t *copy = member_named(package, "nodes", to);
-
-		if (!member_is(it, "action", "start") && !member_is(it, "action", "promote"))
-			continue;
-		if (script_fails_start(json_object_get(copy, "script")) ||
-		    member_has(package, "unlinked", to))
-			survey_clause(text, sizeof text, "; ", "%s would fail on %s", name, to);
-		else if (lacks_proof && needs_proof(survey, package))
-			member_add(plan, "waiting", name);
-		else
-			member_add(starts, to, name);
-	}
-	json_object_foreach (starts, target, it) {
-		fate_tell(starts, target, "go to ", target, text);
-	}
-	fate_tell(plan, "waiting", "wait for an operator", "", text);
-	fate_tell(plan, "stranded", "run nowhere", "", text);
-	survey_clause(text, sizeof text, "; ", "%s", member_text(row, "detail"));
-	object_put_text(survey->out, row, "detail", text);
-	json_object_set(row, "stranded", json_object_get(plan, "stranded"));
-	/* A package that has one node, or is not to move, is no surprise. */
-	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
-		if (member_has(plan, "stranded", member_text(it, "name")) &&
-		    member_count(it, "nodes") > 1 && member_is_true(it, "auto_run") &&
-		    !member_is_true(it, "maintenance"))
-			member_add(plan, "surprises", member_text(it, "name"));
-	}
-	fate_tell(plan, "surprises", "run nowhere", "", stranded);
-	if (stranded[0] && member_is(row, "state", "takeover"))
-		object_put_text(survey->out, row, "state", "partial");
-	if (stranded[0])
-		tell(survey,
-		     member_named(survey->packages, "packages",
-				  json_string_value(
-					  json_array_get(json_object_get(plan, "surprises"), 0))),
-		     stranded, "no other node could take over", "holdfast package why");
-	json_decref(plan);
+	return answer ? package_read(package, name, text, strlen(text), err) : err->rc;
 }

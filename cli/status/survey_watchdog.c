@@ -24,7 +24,8 @@ static void silence_explain(struct survey *survey, int error, const char *why)
 	survey_part(survey, "watchdog", "", "unknown", "watchdogd could not be asked");
 	survey_find(survey, is_denied ? SURVEY_UNKNOWN : SURVEY_UNPROTECTED,
 		    "it is not known whether, or when, this machine is reset",
-		    is_denied ? "sudo holdfast status" : "journalctl -u watchdogd", "%s", why);
+		    is_denied ? "sudo holdfast status" : "journalctl -u watchdogd",
+		    "cannot query %s", why);
 }
 
 static int reset_was_proven(const struct watchdog_view *view)
@@ -55,17 +56,18 @@ static void daemon_look(struct survey *survey, const struct watchdog_view *view)
 			    status->state == WATCH_STATE_STOPPED
 				    ? "nothing resets this machine"
 				    : "this machine is about to be reset",
-			    LOOK, "watchdogd pets no longer");
+			    LOOK, "watchdogd has stopped feeding the watchdog");
 	else if (status->proof == WATCH_PROOF_NONE)
 		survey_find(survey, SURVEY_UNPROTECTED, "nothing resets this machine if it hangs",
 			    "holdfast watchdog query", "no watchdog device works");
 	else if (!reset_was_proven(view))
-		survey_find(survey, SURVEY_ADVICE, "some boards have one that does nothing",
+		survey_find(survey, SURVEY_ADVICE,
+			    "the watchdog of some boards never resets the machine",
 			    survey->cluster
 				    ? "when another node can take over: cmhaltnode -f; holdfast "
 				      "watchdog test --for-real (resets this machine)"
 				    : "holdfast watchdog test --for-real (resets this machine)",
-			    "no real reset has proven this watchdog");
+			    "no real reset has tested this watchdog");
 	if (status->proof == WATCH_PROOF_SOFTWARE)
 		survey_find(survey, SURVEY_ADVICE, "it may hang together with the kernel",
 			    "holdfast watchdog query",
@@ -90,8 +92,8 @@ void survey_watchdog(struct survey *survey)
 	for (size_t i = 0; i < view.devices_count; i++)
 		if (view.devices[i].failed)
 			survey_find(survey, SURVEY_DEGRADED,
-				    "it no longer counts, and may reset this machine", LOOK,
-				    "%s cannot be petted", view.devices[i].path);
+				    "that device no longer protects this machine, and may reset it",
+				    LOOK, "watchdogd cannot feed %s", view.devices[i].path);
 	for (size_t i = 0; i < view.clients_count; i++)
 		if (!view.clients[i].connected)
 			survey_find(survey, SURVEY_UNPROTECTED,

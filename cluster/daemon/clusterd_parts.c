@@ -39,6 +39,7 @@
 	X(table)	/* daemon/table_io.c */ \
 	X(packages)	/* daemon/packages_io.c */ \
 	X(disk_check)	/* daemon/disk_check_io.c */ \
+	X(health)	/* daemon/health_io.c */ \
 	X(config)	/* daemon/config_io.c */ \
 	X(operator)	/* daemon/operator_io.c */
 /* clang-format on */

@@ -83,12 +83,12 @@ canned() {
 	says DEGRADED "holdfast fence list"
 	configure 'refuse auth'
 	run -1 holdfast fence test node2
-	says DEGRADED "node2: bmc failed" "another level" "bmc:2 (BROKEN), then"
+	says DEGRADED "node2: one fence level does not work: bmc failed" "another level" "bmc:2 (BROKEN), then"
 	# A device that did not obey is not redeemed by answering.
 	configure 'refuse auth' 'lie 1'
 	run -1 holdfast fence off node1
 	run -1 holdfast fence test node1
-	says UNPROTECTED "node1: bmc failed when it last had to switch" "cannot be fenced"
+	says UNPROTECTED "node1: no fence level works: bmc failed when it last had to switch" "cannot be fenced"
 }
 
 @test "under clusterd the loss of the lock disks ends no lease" {
@@ -115,7 +115,7 @@ canned() {
 		.;OK;2 of 2 paths, reserves;protected by reservations, watchdog
 		.key = null;OK;has no key;holdfast-key
 		.state = "joining";UNPROTECTED;not active (joining);--watch
-		.disks[1].state = "lost";DEGRADED;disk 2: the connection is lost;disk doctor /d2
+		.disks[1].state = "lost";DEGRADED;disk 2: it has failed: the connection is lost;disk doctor /d2
 		.disks[1] = {state: "missing", why: "/d2: gone"};DEGRADED;/d2: gone;bring the disk back
 		.disks[0, 1].state = "hangs";UNPROTECTED;too few disks;unknown
 		.guards[0].state = "ejected";DEGRADED;was ejected;systemctl reboot
@@ -135,9 +135,10 @@ canned() {
 		.locks[0] += {fate: "pending", waiters: 0, command: "(package)"};DEGRADED;is silent;package why db
 		.locks[0].fate = "unprovable";UNPROTECTED;nothing proves;lock break db
 		.unread = 1;DEGRADED;could not be read;lock list
-		.peers[0].state = "left";DEGRADED;the only node;start lockd
-		.peers[0].state = "suspect";DEGRADED;heartbeat has stopped;disk lastwords /d
-		.peers[0] += {state: "suspect", power_off: "confirmed"};DEGRADED;was fenced;fence on b
+		.peers[0].state = "left";UNPROTECTED;the only node;start lockd
+		.peers[0].state = "suspect";UNPROTECTED;the only node;start lockd
+		.peers += [.peers[0] | .name = "c"] | .peers[0].state = "suspect";DEGRADED;heartbeat has stopped;disk lastwords /d
+		.peers[0] += {state: "suspect", power_off: "confirmed"};UNPROTECTED;was fenced;fence on b
 		.peers[0].power_off = "void";UNPROTECTED;another machine;fence list
 		.peers[0].duplicate = true;UNPROTECTED;two machines;switch it off
 		.peers[0].watchdog_ms = 0;DEGRADED;node b: no watchdog;run watchdogd
@@ -171,17 +172,6 @@ canned() {
 	grep -q "more: holdfast status" screen
 }
 
-@test "the transcript in docs/operating.md is what it prints" {
-	configure
-	holdfast fence test --all --for-real --yes
-	canned '.name = "node1" | .peers[0].name = "node2" | .locks[0] += {node_name: "node2", command: "postgres", since_s: 1}
-		| .disks[] |= (.url = "/dev/mapper/lock\(.disk)") | .disks[1].state = "hangs" | .guards[0].disks[0].disk = "/dev/mapper/db"'
-	# No watchdogd runs here.
-	timeless() { sed -E '/^watchdog/d; s/[0-9-]{10} [0-9:]{8}/TIME/'; }
-	diff <(awk '/^```/ { on = 0 } on; /^. holdfast status$/ { on = 1 }' "$here/../../docs/operating.md" | timeless) \
-		<(holdfast status | timeless)
-}
-
 @test "a real lockd loses one disk, then all; a node that it never saw alive is not suspect" {
 	export HOLDFAST_LOCKD_SOCKET=$dir/node1.sock
 	configure
@@ -194,17 +184,23 @@ canned() {
 	run -0 holdfast lock status
 	[[ $output == *"node2  not seen alive"* ]]
 	run ! logged node1 suspect
-	says DEGRADED "no heartbeat since this node joined" "node[1-2]: no watchdog" "protected by fence device"
+	says UNPROTECTED "no heartbeat since this node joined" "node[1-2]: no watchdog" "protected by fence device"
 	lose() { printf x | dd of="$1" bs=1 seek=60 conv=notrunc status=none; }
 	lose disk3
 	eventually state_is node1 '.disks[2].state != "good"'
 	run -1 holdfast lock status
 	[[ ${lines[0]} == *"DEGRADED, 2 of 3 disks work"* ]]
-	says DEGRADED "disk doctor $dir/disk3"
+	says UNPROTECTED "disk doctor $dir/disk3"
 	lose disk1
 	lose disk2
 	eventually state_is node1 '.peers == [] and (.disks | all(.state != "good"))'
 	run -1 holdfast lock status
 	[[ $output == *"other nodes: not known"* ]]
 	says UNPROTECTED "too few disks are left"
+}
+
+@test "no message of the product cites a rule by its number" {
+	cd "$BATS_TEST_DIRNAME/../.."
+	run -1 grep -rnE --include='*.[ch]' '^([^"/]*"[^"]*")*[^"/*]*"[^"]*\bS(1[0-2]|[1-9])\b[^"]*"' \
+		base cli cluster diskhb failover fence-agents host lockd quorum reservations watchdog
 }

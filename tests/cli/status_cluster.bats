@@ -40,11 +40,13 @@ canned() {
 	done
 }
 
-# says STATE [TEXT...]: the headline; the texts follow in this order
+# says STATE [TEXT...]: the headline and its exit status; the texts follow in this order
 says() {
+	local -A exits=([OK]=0 [DEGRADED]=1 [UNPROTECTED]=4 [DOWN]=4)
 	run holdfast status
 	echo "$output"
 	[ "${lines[0]}" = " state:  $1" ]
+	[ "$status" -eq "${exits[${1%% *}]}" ]
 	output=$(tr -s ' ' <<<"$output")
 	for text in "${@:2}"; do
 		[[ $output == *"$text"* ]]
@@ -53,50 +55,52 @@ says() {
 }
 
 lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
+# What follows the verdict while a is alone, if nothing else is as bad.
+alone='if a died: it is the only member'
 
 @test "an arbiter that answers with another store is named" {
 	canned . '.arbiters[0].in_view = false'
-	says UNPROTECTED 'it shows b another store than the view has'
+	says UNPROTECTED 'on b it is not the same disk or server'
 }
 
 @test "what if a node died: who goes on, by which proof, and when" {
 	canned '.watchdog.doubt = "is a virtual machine"'
-	says OK 'IF IT DIED NOW' 'a takeover b would go on (half of the votes, and the arbiter)' $'\n watchdog proves all in ' 'only time would prove'
+	says OK 'IF IT DIED NOW' 'a takeover b would keep quorum' 'fenced by its watchdog' 'on a timeout alone'
 	[ "$(holdfast status | sed -n '/^IF IT DIED NOW/,/^$/p' | wc -L)" -le 100 ]
 	holdfast status --json | jq -e '.parts[-1].proofs[0] | .least_ms > 13000 and .most_ms > .least_ms'
 }
 
 @test "no takeover is promised by a watchdog that the view does not rely on" {
 	canned '.nodes[].reset_ms = null'
-	says UNPROTECTED 'if one of a,b died: nothing could prove its end' 'a waits'
+	says UNPROTECTED 'if one of a,b died: nothing could fence it' 'a waits'
 }
 
 @test "faults that only the other node sees" {
 	canned . '.arbiters[0] += {state: "down", why: "refused"}'
-	says UNPROTECTED 'if a died:' 'arbiter 1: it does not answer b: refused' 'other nodes reach it; on b' 'a outage' 'b takeover'
+	says UNPROTECTED 'if a died:' 'arbiter 1: it cannot be reached from b: refused' 'other nodes reach it; on b' 'a outage' 'b takeover'
 	canned '.members = ["a"] | .nodes[1].state = "joining"' '.state = "joining" | .quorate = false | .arbiters[0].state = "down"'
 	run holdfast status
 	[[ $output == *'node b: it is joining'* && $output != *'arbiter 1:'* ]]
 	canned . '.nodes[0].channels[0].state = "degraded"'
-	says DEGRADED 'channel lan1: degraded from b to a'
+	says DEGRADED 'channel lan1: heartbeats are lost: degraded from b to a'
 	canned . '.nodes[0] += {just_met: true} | .nodes[0].channels[0].state = "degraded"'
 	says OK
 	canned . '.nodes[0] += {just_met: true} | .nodes[0].channels[0].state = "down"'
-	says DEGRADED 'channel lan1: down from b to a'
+	says DEGRADED 'channel lan1: heartbeats are lost: down from b to a'
 	canned . '.interfaces = [{name: "eth1", state: "down", why: "no carrier"}]'
-	says DEGRADED 'interface b:eth1: no carrier'
+	says DEGRADED 'interface b:eth1: it is down: no carrier'
 	rm "$dir/b.status"
 	says UNPROTECTED 'node b: it does not answer commands'
 }
 
-@test "a slow member is DEGRADED, and the table tells what that would cost" {
+@test "a standby that has lost its vote leaves the cluster UNPROTECTED" {
 	canned '.nodes[1] += {slow: true, replica: false}'
-	says DEGRADED 'node b: its own disk is slow or full' 'it keeps what it runs' 'a outage' 'b takeover'
+	says UNPROTECTED 'if a died:' 'on b: free space' 'node b: its own disk is slow or full' 'a outage' 'b takeover'
 }
 
 @test "a member whose vote waits for the arbiter is not said to lag" {
 	canned '.nodes[1].replica = false'
-	says DEGRADED 'node b: it lags behind the log'
+	says UNPROTECTED 'node b: it lags behind the log'
 	canned '.nodes[1].replica = false | .arbiters[0] += {state: "down", why: "refused"}'
 	run holdfast status
 	[[ $output == *'node b: it gets its vote when the arbiter is back'* ]]
@@ -104,11 +108,11 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 
 @test "a lost node shows what is unproven, and whether that ends by itself" {
 	canned "$lost"' | .nodes[1].proof = {data: "reservation"}'
-	says DEGRADED 'may still use its addresses, processes' 'data by reservation'
+	says UNPROTECTED "$alone" 'may still use its addresses, processes' 'data by reservation'
 	canned "$lost"' | .nodes[1].fencing = [{means: "power", failures: 0}]'
-	says DEGRADED 'fencing by power is under way'
+	says UNPROTECTED "$alone" 'fencing by power is under way'
 	canned "$lost"' | .nodes[1].reset_in_ms = 17200'
-	says DEGRADED 'its watchdog proves its end in 18 s'
+	says UNPROTECTED "$alone" 'its watchdog will have reset it in 18 s'
 	canned "$lost"' | .nodes[1] += {reset_ms: null, fencing: [{means: "power", failures: 3, why: "no answer"}]}'
 	says UNPROTECTED 'data, addresses, processes; fencing by power has failed 3 time(s): no answer' 'holdfast cluster confirm b'
 }
@@ -118,7 +122,7 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 	mv "$dir/a.status" "$dir/a.status.next"
 	canned .
 	rm "$dir/b.status"
-	says DEGRADED 'node b: it was lost'
+	says UNPROTECTED "$alone" 'node b: it was lost'
 }
 
 @test "a member that is back after a crash is UNPROTECTED once its ejection keeps failing" {
@@ -130,7 +134,7 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 	says UNPROTECTED 'back after a crash; fencing by reservation has failed 6 time(s): no path' 'until its old key is ejected'
 	[[ $output != *'switch it off'* ]]
 	canned '.lost = ["a", "b"] | .nodes[].reset_ms = null'
-	says UNPROTECTED 'no watchdog proves the end of its earlier boot' 'holdfast cluster confirm a'
+	says UNPROTECTED 'no watchdog proves that it has really rebooted' 'holdfast cluster confirm a'
 	[[ $output != *'confirm a,b'* ]]
 }
 
@@ -177,31 +181,137 @@ package() {
 		auto_run: true} | '"$1"']}' >"$dir/a.packages"
 }
 
-@test "a package in maintenance is DEGRADED, unless the admin has stopped it" {
+@test "a package in maintenance is a fault, unless the admin has stopped it" {
 	package .
 	says OK
 	package '.maintenance = true'
 	says DEGRADED 'package db: it is in maintenance' 'holdfast package maintain --off db'
 	package '. + {maintenance: true, status: "down", state: "halted", on: []}'
-	says DEGRADED 'package db: it is in maintenance, and runs nowhere' 'holdfast package maintain --off db'
+	says 'DOWN (package db)' 'package db: it is in maintenance, and is not running' 'holdfast package maintain --off db'
 	package '. + {maintenance: true, status: "down", state: "halted", on: [], auto_run: false}'
 	says OK 'it is in maintenance'
+}
+
+# forecast FILTER: jq finds this true of the `failover` of db
+forecast() {
+	run holdfast status --json
+	jq -e '.parts[] | select(.part == "package" and .name == "db").failover | '"$1" <<<"$output"
+}
+
+@test "a package that should run and does not is DOWN; a stopped, starting or moving one is not" {
+	local verdict members
+	while read -r verdict members; do
+		package ". + {status: \"down\", on: []} + {$members}"
+		run holdfast status --json
+		echo "$members: $output"
+		if [ "$verdict" = down ]; then
+			[ "$status" -eq 4 ]
+			jq -e '.state == "DOWN" and .down == ["db"] and .findings[0].names == ["db"]' <<<"$output"
+		else
+			jq -e '.state != "DOWN" and .down == []' <<<"$output"
+		fi
+	done <<-'END'
+		down state: "halted"
+		down state: "failed", auto_run: false
+		down state: "failing", on: ["b"]
+		down state: "blocked", on: ["b"]
+		down state: "lost", nodes: [{name: "b", state: "lost"}]
+		down state: "start_wait", awaits: "b"
+		down state: "start_wait", nodes: [{name: "b", state: "halted", leftovers: true}]
+		down state: "starting", on: ["a"], nodes: [{name: "a", state: "starting"}, {name: "b", state: "lost"}]
+		down state: "running", status: "up", on: ["b"], type: "promotable", settled: true
+		fine state: "halted", auto_run: false
+		fine state: "failed", halted: true, auto_run: false
+		fine state: "halted", type: "multi_node", nodes: [{name: ("a", "b"), state: "halted", halted: true}]
+		fine state: "blocked", on: ["a", "b"], nodes: [{name: "a", state: "running"}, {name: "b", state: "blocked"}]
+		fine state: "start_wait"
+		fine state: "starting", on: ["b"]
+		fine state: "halting", on: ["b"]
+	END
+	package '. + {status: "down", state: "halted", on: []}'
+	says 'DOWN (package db)' 'package db: it should run' 'holdfast package why db'
+	canned '.packages = true | .quorate = false | .state = "halted"'
+	says UNPROTECTED 'all nodes are halted'
+}
+
+@test "each package has one figure: the time of the slowest thing that its start waits for" {
+	settings() { jq -n --arg more "$1" '{text: "package_name db\nnode_name *\n\($more)\n"}' >"$dir/a.package-public-config"; }
+	moves() {
+		package "$1"
+		echo '{"steps": [{"action": "start", "package": "db", "node": "a"}], "stranded": []}' >"$dir/a.package-plan"
+	}
+	moves '.needs_end_proof = true'
+	forecast '.from == "b" and .to == "a" and .result == "takeover" and .back_ms > 13000'
+	says OK "If b died now, db would be back on a in $(jq '.parts[].failover.back_ms | values / 1000 | ceil' <<<"$output") s."
+	moves .
+	settings ''
+	forecast '.back_ms == 2000'
+	settings 'ip_address 10.0.0.50'
+	forecast '.back_ms > 2000 and .back_ms < 6000'
+	moves '.needs_end_proof = true'
+	canned '.packages = true | .nodes[].reset_ms = null'
+	forecast '.result == "waits" and .back_ms == null'
+}
+
+@test "a package that no other node could run leaves the cluster UNPROTECTED" {
+	package '.nodes = [{name: "a", state: "halted"}, {name: "b", state: "running"}]'
+	echo '{"steps": [], "stranded": ["db"]}' >"$dir/a.package-plan"
+	says UNPROTECTED 'no other node could run db' 'b partial' 'If b died now, db would stay down.'
+	echo '{"steps": [{"action": "start", "package": "db", "node": "a"}], "stranded": []}' >"$dir/a.package-plan"
+	says OK
+	for trouble in '{"unlinked": {"db": "10.0.0.50"}}' '{"full": "/run"}' '{"unwritten": "no answer"}'; do
+		echo "$trouble" >"$dir/a.packages-here"
+		says UNPROTECTED 'if b died: no other node could run db' 'db would fail to start on a.'
+	done
+	echo '{"strays": {"db": "unit db runs"}}' >"$dir/a.packages-here"
+	says UNPROTECTED 'two nodes may write its data'
+}
+
+@test "a network that drops large packets is named with its MTU, also by the advice for its symptoms" {
+	canned '.mtu_faults = [{channel: "lan1", node: "b", mtu: 1000, expected: 1500}]'
+	rm "$dir/b.status"
+	says UNPROTECTED 'next: first fix the MTU' 'channel lan1: it drops large packets' 'MTU is 1000 bytes'
+	[[ $output != *firewall* ]]
+	run holdfast status --json
+	jq -e '.parts[] | select(.name == "lan1") | .state == "degraded" and .mtu == 1000' <<<"$output"
+}
+
+@test "cmviewcl says of each node, interface and package what status knows of it" {
+	view() {
+		run -0 cmviewcl -v -f line
+		for line; do grep -xF "$line" <<<"$output"; done
+	}
+	local healthy='.packages = true | .nodes |= (to_entries | map(.value + {node: (.key + 1)}))
+		| .interfaces = [{name: "eth1", state: "up", subnet: "10.0.0.0", address: "10.0.0.\(if .name == "a" then 1 else 2 end)"}]'
+	package '.nodes = [{name: "a", state: "halted"}, {name: "b", state: "running"}] | .nodes[] += {up: true, switching: true}'
+	canned "$healthy"
+	view summary=ok member_timeout=2000000 'node:b|subnet:10.0.0.0|status=up' 'node:b|summary=ok' 'package:db|summary=ok' 'package:db|highly_available=yes'
+	[ "$(grep ^node: <<<"$output" | grep -vE 'interface:|subnet:' | grep name= | cut -d= -f2 | xargs)" = 'a b' ]
+	canned "$healthy" '.interfaces[0].state = "down"'
+	view summary=degraded 'node:b|interface:eth1|status=down' 'node:b|subnet:10.0.0.0|status=down' 'node:a|interface:eth1|status=up' 'node:a|summary=ok'
+	canned "$healthy" '.watchdog.state = "refused"'
+	view 'node:b|summary=degraded' 'node:a|summary=ok' 'package:db|summary=ok'
+	canned "$healthy"
+	echo '{"unlinked": {"db": "10.0.0.50"}}' >"$dir/a.packages-here"
+	view summary=degraded 'package:db|summary=degraded' 'package:db|highly_available=no' 'node:a|summary=ok'
+	run -1 cmviewcl -p typo
+	cmviewconf | grep -E '^ +package name: +db$'
 }
 
 @test "a detached copy may be the promoted one" {
 	package '. + {type: "promotable", settled: true, nodes: [{name: "a", state: "detached"}, {name: "b", state: "running"}]}'
 	says DEGRADED 'it runs on a without the cluster'
 	run holdfast status
-	[[ $output != *'no copy is promoted'* ]]
+	[[ $output != *'no instance is promoted'* ]]
 }
 
 @test "a lock disk is not called away while lockd watches its slot" {
 	canned '.arbiters[0] += {kind: "disk", state: "down", why: "node 1: is not active on its disks (watching)"}'
-	says UNPROTECTED 'would stop' 'next: wait: lockd' 'arbiter 1:' 'next: wait: lockd watches its slot'
+	says UNPROTECTED 'would stop' 'next: wait: lockd' 'arbiter 1:' 'next: wait: lockd has just started'
 	canned '.arbiters[0] += {kind: "disk", state: "down", why: "node 1: is not active on its disks (watching)"}' '.arbiters[0].why = "gone"'
 	says UNPROTECTED 'would stop' 'next: bring back' 'arbiter 1:' 'next: bring qs back'
 	canned . '.arbiters[0] += {kind: "disk", state: "down", why: "node 2: is not active on its disks (watching)"}'
-	says UNPROTECTED 'arbiter 1:' 'next: wait: lockd watches its slot'
+	says UNPROTECTED 'arbiter 1:' 'next: wait: lockd has just started'
 }
 
 @test "events begin with the proofs that hold, and none of a node that is back" {

@@ -116,8 +116,8 @@ told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: all under its lease has
 @test "S5: with WATCHDOG_PROOF no the watchdog runs, and only power proves the end of a paused machine" {
 	cluster 2 --bmc --set 'WATCHDOG_PROOF no' --set 'POWER_ON_AFTER_FENCE no'
 	await b '.watchdog.state == "renewed" and all(.nodes[]; .reset_ms == null)'
-	run on a holdfast status
-	[[ $output == *'power proves all'* && $output != *'watchdog proves'* ]]
+	run on a holdfast status --json
+	jq -e '[.parts[].proofs[]?.means] | index("power") and (index("watchdog") | not)' <<<"$output"
 	nodes pause b
 	await a '.nodes[1].proof.processes == "power"'
 }

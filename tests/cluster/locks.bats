@@ -90,7 +90,7 @@ teardown() { locks_teardown; }
 	apply '1a USER_NAME bin\nUSER_ROLE MONITOR'
 	logged b 'clusterd.lock: Too many levels'
 	run ! on a holdfast status --json
-	[[ $output == *'puts its restart off'*clusterd.lock* ]]
+	[[ $output == *'postpones its restart'*clusterd.lock* ]]
 	rm "$NODES/b/state/clusterd.lock"
 	logged b 'only root is served'
 	await b '.quorate and .restart_why == null'

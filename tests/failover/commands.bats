@@ -163,8 +163,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'one would run nowhere: .*b is paused' package plan --lose a --pause b
 	nodes unplug b 2
 	eventually says 1 'network of 10.13.2.77 is down on b' package move one --preview
-	eventually says 1 'its address has no link on b' on a holdfast status
-	[[ $output == *'one would fail on b'* ]]
+	eventually says 4 'its address has no link on b' on a holdfast status
+	[[ $output == *'one would fail to start on b'* ]]
 	says 0 'one cannot start on b' package plan --lose a
 	says 0 'one cannot start on b' on a cmhaltnode -f -t a
 	nodes plug b 2
@@ -218,7 +218,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	drop killed
 }
 
-@test "every node validates; a start that fails is the exit status, and DEGRADED" {
+@test "every node validates; a start that fails is the exit status, and DOWN" {
 	cat >script <<-'SCRIPT'
 		#!/bin/sh
 		echo "asked to $1"
@@ -236,8 +236,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 1 'bad has failed .on a: .*script' package add bad --set "external_script=$PWD/script"
 	says 1 'bad has failed' package start bad
 	[[ $output == *'log of bad on a:'*'  asked to start'* ]]
-	says 1 'package bad: it has failed' on b holdfast status
-	[[ $output == *"web would go to b"* ]]
+	says 4 'package bad: it has failed' on b holdfast status
+	[[ ${lines[0]} == *"DOWN (package bad)" && $output == *"web would be back on b"* ]]
 	mv "$NODES/a/etc/no-start" "$NODES/a/etc/no-stop"
 	package start bad
 	says 1 'bad has failed' on a cmhaltpkg bad
@@ -274,7 +274,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package add four --agent ocf:heartbeat:Dummy
 	says 0 'running' package list three
 	says 0 'agent four-agent .ocf:heartbeat:Dummy.' package show four
-	on a holdfast status | grep 'package three: no copy is promoted'
+	on a holdfast status | grep 'package three: no instance is promoted'
 	says 2 'after a comma' package add five --agent ocf:heartbeat:Dummy state=/run/five
 	drop picky two three four
 }
@@ -298,7 +298,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package add frail --set service_restart=none --set "external_script=$PWD/script" -- cat "$PWD/end"
 	echo >end
 	eventually runs frail b
-	says 1 'then: holdfast package start frail' on a holdfast status
+	says 4 'then: holdfast package start frail' on a holdfast status
 	eventually says 0 'in short: package frail runs on b, .* after it was lost on a' on a holdfast explain
 	on a cmmodpkg -e -n a frail
 	package move frail a
@@ -323,10 +323,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	drop frail
 }
 
-@test "a member without packaged is DEGRADED, seen from either node" {
+@test "a member without packaged is UNPROTECTED, seen from either node" {
 	nodes kill b packaged
-	eventually says 1 'packaged +b +absent' on a holdfast status
-	says 1 'packaged +b +absent' on b holdfast status
+	eventually says 4 'packaged +b +absent' on a holdfast status
+	says 4 'packaged +b +absent' on b holdfast status
 	nodes start b packaged
 	eventually says 0 'holdfast_packaged_absent 0' on b holdfast cluster metrics
 }
@@ -375,8 +375,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	# The script is edited, and not applied.
 	cp control.sh applied.sh
 	sed -i '2a FS[1]=/run/new; LV[1]=/dev/new' control.sh
-	says 1 "old: it cannot start on a: $PWD/control.sh:3: FS.1.=/run/new is no resource" on b holdfast status
-	[[ $output == *'cmapplyconf -P'* && $output == *'old would fail on a'* && $output != *'old would go'* ]]
+	says 4 "old: it cannot start on a: $PWD/control.sh:3: FS.1.=/run/new is no resource" on b holdfast status
+	[[ $output == *'cmapplyconf -P'* && $output == *'old would fail to start on a'* && $output != *'old would be back'* ]]
 	says 0 '^highly_available=no$' on a cmviewcl -f line -p old
 	says 0 'Would fail to start old on a' package plan --lose b
 	says 1 'cannot move now .on a, .*FS.1.' on a cmmovepkg -t old

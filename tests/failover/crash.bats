@@ -33,7 +33,7 @@ flag_add() {
 
 has() { on "$1" test -e "/etc/holdfast/$2"; }
 lacks() { on "$1" test ! -e "/etc/holdfast/$2"; }
-is_told() { [[ $(on b holdfast status) == *'agent other-agent: it has outlasted a crash of a'* ]]; }
+is_told() { [[ $(on b holdfast status) == *'agent other-agent: its resource has survived a crash of a'* ]]; }
 is_untold() { ! is_told; }
 
 @test "S5: an agent that must be stopped after a crash does not start without its record" {

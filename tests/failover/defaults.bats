@@ -45,7 +45,7 @@ job_write() { printf '%s\n' 'trap "" TERM' "while :; do echo \$SG_NODE >>$PWD/ac
 	runs_on a job
 	run -4 on b holdfast status
 	[[ $output == *UNPROTECTED*'package job'*'is a virtual machine'*--disks-only* ]]
-	[[ $output == *'db, web would go to b'*'job would wait for an operator'* ]]
+	[[ $output == *'db would be back on b in 2 s'*'web would be back on b in 5 s'*'job would wait for an operator'* ]]
 
 	nodes pause a
 	runs_on b db

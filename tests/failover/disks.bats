@@ -301,7 +301,7 @@ load disks
 	cluster 2 --packages
 	on a holdfast package add db --node a --node b --set node_fail_fast_enabled=yes -- sleep 900
 	on b mount -t tmpfs -o size=64k,mode=711 small /run/holdfast/packages
-	run -1 on a holdfast status
+	run -4 on a holdfast status
 	[[ $output == *'no room for a package'*'on b: see df'* ]]
 	run ! on a holdfast package move db b
 	eventually db_says a '.state == "running" and .on == ["a"] and .nodes[1].failure == "start here"'

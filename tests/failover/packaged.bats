@@ -213,7 +213,7 @@ db_with_bad_stop() {
 	on b holdfast package why rival | grep "$next"
 	on b holdfast package list db | grep "$next"
 	run on b holdfast status
-	[[ $output == *'it may have left something on a'* ]]
+	[[ $output == *'it did not stop cleanly on a'* ]]
 	on b cmmodpkg -e -n b db
 	package_is b db '.nodes[0].leftovers'
 	on b cmmodpkg -e -n a db
@@ -319,7 +319,7 @@ db_with_bad_stop() {
 	runs_on a db
 	echo nobody >"$NODES/a/state/node-name"
 	on a pkill -KILL -x holdfast-keeper
-	run eventually eval "on b holdfast status --json | grep -q 'its keeper on a keeps ending'"
+	run eventually eval "on b holdfast status --json | grep -q 'its keeper on a keeps exiting'"
 	rm "$NODES/a/state/node-name"
 	[ "$status" = 0 ]
 	eventually eval "nodes ask a packages-here | jq -e '.unkept == []'"

@@ -14,7 +14,7 @@ setup() {
 
 teardown() { nodes_teardown; }
 
-is_unkept() { on a holdfast status | grep 'keeps ending'; }
+is_unkept() { on a holdfast status | grep 'keeps exiting'; }
 
 ran_once() {
 	eventually is_unkept

@@ -43,7 +43,7 @@ is_refused() { noted 'lacks its key here'; }
 	eventually holds_lock a
 	eventually db_says a .settled
 	eventually lacks_disk b
-	eventually status_says a "a guarded disk of db is not the holder's there"
+	eventually status_says a "its guarded disk of db is not the disk that the lock's holder uses"
 	run ! on a holdfast package move db b
 	[[ $output == *'lockd on b does not reach'* ]]
 	story_is 'a starts'

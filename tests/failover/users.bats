@@ -43,3 +43,13 @@ answers = s.makefile()
 assert all(answers.readline() for _ in range(200))
 assert rests() - before > 40'
 }
+
+@test "the role MONITOR gets the verdict that root gets, and a user without a role gets none" {
+	as() { on a env -C / setpriv --reuid "$1" --regid 65534 --clear-groups holdfast status --json; }
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s' --set $'USER_NAME daemon\nUSER_ROLE MONITOR'
+	agrees() { diff <(as daemon | jq 'del(.time)') <(as root | jq 'del(.time)'); }
+	eventually agrees
+	eventually as daemon
+	run -4 as nobody
+	jq -e '.state == "UNKNOWN"' <<<"$output"
+}
