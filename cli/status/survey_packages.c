@@ -300,8 +300,9 @@ static void resources_look(struct survey *survey, json_t *package, json_t *heres
 static void absence_tell(struct survey *survey, const char *node, const char *why)
 {
 	survey_part(survey, "packaged", node, "absent", "%s", why);
-	survey_find(survey, SURVEY_DEGRADED, "no package starts or stops there",
-		    "on NAMES: systemctl start packaged", "packaged does not answer");
+	survey_find(survey, survey->packages ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
+		    "no package starts or stops there", "on NAMES: systemctl start packaged",
+		    "packaged does not answer");
 }
 
 /* Their packages may have been changed or removed since. */

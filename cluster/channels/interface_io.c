@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * interface_io.c - the part that answers "is it my network card, or is everyone gone?"; see docs/channels.md.
+ * interface_io.c - the part that answers "is it my network card, or is everyone gone?"; see docs/internals/channels.md.
  *
  * For each address of this node it looks at the carrier, at the peers, and at the polling targets. Anybody can
  * forge an echo, so the answer is for humans and monitored subnets: only the carrier bears on a view.

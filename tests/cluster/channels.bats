@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# channels.bats - packets, links, the serial line and keys, between real daemons (docs/channels.md).
+# channels.bats - packets, links, the serial line and keys, between real daemons (docs/internals/channels.md).
 
 bats_require_minimum_version 1.5.0
 
@@ -166,7 +166,7 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 
 @test "a quiet cluster sends what the formula says" {
 	cluster 3 --lock none --watchdog 10 --set "MEMBER_TIMEOUT 3s"
-	eventually follows_formula "$(sed -n 's/^    bytes a second.* \([0-9]*\) \/ H$/\1/p' "$BATS_TEST_DIRNAME/../../docs/channels.md")"
+	eventually follows_formula "$(sed -n 's/^    bytes a second.* \([0-9]*\) \/ H$/\1/p' "$BATS_TEST_DIRNAME/../../docs/internals/channels.md")"
 }
 
 @test "polling targets tell on which side a fault is, in IPv4 and IPv6" {

@@ -68,7 +68,7 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	nodes is b '.state == "halted" and (.halted_clean | not)'
 }
 
-told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: all under its lease has stopped" "$NODES/log")" -ge 2 ]; }
+told_twice() { [ "$(grep -c "$1: clusterd: proof for $2: its lease has expired" "$NODES/log")" -ge 2 ]; }
 
 @test "S5: a node that is lost again while its first loss is open needs new proofs, and they are told" {
 	cluster 2 --guard --watchdog 2 --set 'MEMBER_TIMEOUT 2s'
@@ -76,11 +76,11 @@ told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: all under its lease has
 	nodes away data
 	nodes power on a b
 	await a '.quorate and .members == ["a", "b"]'
-	eventually logged a 'proven of b: all under its lease has stopped'
+	eventually logged a 'proof for b: its lease has expired'
 	nodes power off b
 	eventually told_twice a b
 	# The watchdog's time is longer than that in which the lock disk shows the silence.
-	tac "$NODES/log" | sed '/b: is off/q' | grep -E 'a: .*(of b: all under its lease has stopped|b is no longer seen)' | tail -n 1 | grep 'no longer'
+	tac "$NODES/log" | sed '/b: is off/q' | grep -E 'a: .*(for b: its lease has expired|b is no longer seen)' | tail -n 1 | grep 'no longer'
 }
 
 @test "a node that is halted right after its reboot keeps its power" {

@@ -299,7 +299,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	echo >end
 	eventually runs frail b
 	says 4 'then: holdfast package start frail' on a holdfast status
-	eventually says 0 'in short: package frail runs on b, .* after it was lost on a' on a holdfast explain
+	eventually says 0 'frail was down for .*, until it ran on b' on a holdfast explain
 	on a cmmodpkg -e -n a frail
 	package move frail a
 	[ "$(xargs <why)" = 'failure user_halt' ]
