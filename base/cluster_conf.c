@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
  * cluster_conf.c - the names of the cluster file, each a row of one table; see cluster_conf.h.
- * The rules that span several lines are in cluster_conf_rules.c.
+ * The rules that span several lines are in cluster_conf_rules.c, and the names that only Serviceguard
+ * acts on are in cluster_conf_vendor.c.
  */
 #include <arpa/inet.h>
 #include <assert.h>
@@ -30,7 +31,6 @@ struct row {
 	uint32_t defaults[2];	    /* of a number in WHOLE, by profile */
 	const char *zero;	    /* a word that stands for 0 */
 	const char *const *choices; /* ended by NULL; the first stands for `least` */
-	const char *why;	    /* it means nothing here */
 };
 
 /* ---- values ---- */
@@ -159,8 +159,7 @@ static int64_t decimal_times(const char *value, size_t length, int64_t factor)
 	return number * factor % divisor ? -1 : number * factor / divisor;
 }
 
-/* "2000000" (microseconds), "400ms", "1.5s", "10min". -1: no time, or no whole milliseconds. */
-static int64_t time_ms(const char *value)
+int64_t cluster_time_us(const char *value)
 {
 	static const struct {
 		const char *name;
@@ -171,12 +170,17 @@ static int64_t time_ms(const char *value)
 	size_t length = strspn(value, "0123456789.");
 
 	for (size_t i = 0; i < sizeof units / sizeof *units; i++)
-		if (strcmp(value + length, units[i].name) == 0) {
-			int64_t us = decimal_times(value, length, units[i].us);
-
-			return us % 1000 ? -1 : us / 1000;
-		}
+		if (strcasecmp(value + length, units[i].name) == 0)
+			return decimal_times(value, length, units[i].us);
 	return -1;
+}
+
+/* -1: no time, or no whole milliseconds. */
+static int64_t time_ms(const char *value)
+{
+	const int64_t us = cluster_time_us(value);
+
+	return us % 1000 ? -1 : us / 1000;
 }
 
 static int set_time(struct cluster_parse *p, const struct row *row, const char *value)
@@ -229,6 +233,16 @@ static int set_profile(struct cluster_parse *p, const struct row *row, const cha
 
 /* ---- nodes ---- */
 
+/* Serviceguard takes an interface without an address for a standby. */
+static void interface_close(struct cluster_parse *p)
+{
+	if (p->bare_interface_line)
+		cluster_parse_note(p, p->bare_interface_line,
+				   "NETWORK_INTERFACE without an address",
+				   "for a standby interface, use a bond");
+	p->bare_interface_line = 0;
+}
+
 static int set_node(struct cluster_parse *p, const struct row *row, const char *value)
 {
 	unsigned before = cluster_conf_node(p->conf, value);
@@ -245,6 +259,7 @@ static int set_node(struct cluster_parse *p, const struct row *row, const char *
 	*p->node = (struct cluster_node){ .name = keep(p, value),
 					  .votes = 1,
 					  .line = p->reader.line };
+	interface_close(p);
 	p->interface = NULL;
 	p->limit = NULL;
 	return 0;
@@ -253,8 +268,10 @@ static int set_node(struct cluster_parse *p, const struct row *row, const char *
 static int set_interface(struct cluster_parse *p, const struct row *row, const char *value)
 {
 	if (strlen(value) > 15 || strpbrk(value, "/ \t"))
-		return FAIL(p, "`ip link` lists them", "%s: not the name of an interface",
-			    row->name);
+		return FAIL(p, "use up to 15 characters, without / or blanks; `ip link` lists them",
+			    "%s: not the name of an interface", row->name);
+	interface_close(p);
+	p->bare_interface_line = p->reader.line;
 	p->interface = keep(p, value);
 	return 0;
 }
@@ -269,6 +286,7 @@ static int set_address(struct cluster_parse *p, const struct row *row, const cha
 	if (count == row->most)
 		return too_many(p, row->name, (int)row->most);
 	addresses[count] = (struct cluster_address){ p->interface, keep(p, value), p->reader.line };
+	p->bare_interface_line = 0;
 	p->node->stationary_count += addresses == p->node->stationary;
 	return ip_check(p, value);
 }
@@ -350,10 +368,22 @@ static int set_guard(struct cluster_parse *p, const struct row *row, const char 
 	return url_check(p, url);
 }
 
+/* Without a target Serviceguard polls the other nodes. */
+static void subnet_close(struct cluster_parse *p)
+{
+	const struct cluster_conf *conf = p->conf;
+
+	if (p->is_monitored &&
+	    (!conf->targets_count || conf->targets[conf->targets_count - 1].subnet != p->subnet))
+		cluster_parse_note(p, p->subnet_line, "IP_MONITOR ON without a POLLING_TARGET",
+				   "add a POLLING_TARGET, such as the subnet's router");
+}
+
 static int set_subnet(struct cluster_parse *p, const struct row *, const char *value)
 {
 	char ip[64];
 
+	subnet_close(p);
 	p->subnet = keep(p, value);
 	p->subnet_line = p->reader.line;
 	p->is_monitored = 0;
@@ -375,13 +405,22 @@ static int set_target(struct cluster_parse *p, const struct row *row, const char
 	return ip_check(p, value);
 }
 
-static int set_user(struct cluster_parse *p, const struct row *row, const char *value)
+/* One line may name several users. rule_users() gives the first one's host and role to the others. */
+static int set_user(struct cluster_parse *p, const struct row *, const char *)
 {
-	if (p->conf->users_count == CLUSTER_USERS_MAX)
-		return too_many(p, row->name, CLUSTER_USERS_MAX);
-	p->user = &p->conf->users[p->conf->users_count++];
-	p->user->line = p->reader.line;
-	p->user->name = strcasecmp(value, "ANY_USER") == 0 ? NULL : keep(p, value);
+	struct cluster_conf *conf = p->conf;
+
+	p->user = &conf->users[conf->users_count];
+	for (size_t i = 1; i < p->reader.words_count; i++) {
+		const char *name = conf_word(&p->reader, i);
+
+		if (conf->users_count == CLUSTER_USERS_MAX)
+			return too_many(p, "users", CLUSTER_USERS_MAX);
+		conf->users[conf->users_count++] = (struct cluster_user){
+			.name = strcasecmp(name, "ANY_USER") == 0 ? nullptr : keep(p, name),
+			.line = p->reader.line,
+		};
+	}
 	return 0;
 }
 
@@ -406,7 +445,7 @@ static int capacity_find(struct cluster_parse *p, const char *name)
 	if (conf->capacities_count == CLUSTER_CAPACITIES_MAX)
 		return too_many(p, "capacities", CLUSTER_CAPACITIES_MAX);
 	conf->capacities[conf->capacities_count] = (struct cluster_capacity){
-		.name = keep(p, name), .weight = strcmp(name, "package_limit") == 0 ? 1000 : 0
+		.name = keep(p, name), .weight = strcasecmp(name, "package_limit") == 0 ? 1000 : 0
 	};
 	return name_check(p, name) ?: (int)conf->capacities_count++;
 }
@@ -451,11 +490,6 @@ static int set_amount(struct cluster_parse *p, const struct row *row, const char
 #define OF_ETCD(f) .section = ETCD, .at = offsetof(struct cluster_arbiter, f)
 #define OF_USER(f) .section = USER, .at = offsetof(struct cluster_user, f)
 #define CHOICES(...) .choices = ((const char *const[]){ __VA_ARGS__, NULL })
-
-static const char why_timeout[] = "MEMBER_TIMEOUT sets all times of heartbeats and arbiters";
-static const char why_lock[] = "the lock is a disk of its own: CLUSTER_LOCK_LUN";
-static const char why_bonding[] = "standby interfaces are left to bonding";
-static const char why_sites[] = "the node list of a package says which nodes it prefers";
 
 static const struct row rows[] = {
 	{ "CLUSTER_NAME", set_name, OF_WHOLE(name) },
@@ -520,25 +554,6 @@ static const struct row rows[] = {
 	{ "USER_HOST", set_user_host, OF_USER(host) },
 	{ "USER_ROLE", set_choice, OF_USER(role), .least = ROLE_MONITOR,
 	  CHOICES("MONITOR", "PACKAGE_ADMIN", "FULL_ADMIN") },
-
-	{ "HEARTBEAT_INTERVAL", .why = why_timeout },
-	{ "NODE_TIMEOUT", .why = why_timeout },
-	{ "QS_POLLING_INTERVAL", .why = why_timeout },
-	{ "QS_TIMEOUT_EXTENSION", .why = why_timeout },
-	{ "CONFIGURED_IO_TIMEOUT_EXTENSION",
-	  .why = "IO_DRAIN_TIME says how late a write may land" },
-	{ "HOSTNAME_ADDRESS_FAMILY", .why = "both families always work" },
-	{ "FIRST_CLUSTER_LOCK_VG", .why = why_lock },
-	{ "FIRST_CLUSTER_LOCK_PV", .why = why_lock },
-	{ "SECOND_CLUSTER_LOCK_VG", .why = why_lock },
-	{ "SECOND_CLUSTER_LOCK_PV", .why = why_lock },
-	{ "NETWORK_FAILURE_DETECTION", .why = why_bonding },
-	{ "NETWORK_AUTO_FAILBACK", .why = why_bonding },
-	{ "VOLUME_GROUP", .why = "data disks are named by GUARDED_DISK" },
-	{ "MAX_CONFIGURED_PACKAGES", .why = "there is always room for 300" },
-	{ "LOAD_BALANCING", .why = "failover_policy and weights of packages spread them" },
-	{ "SITE_NAME", .why = why_sites },
-	{ "SITE", .why = why_sites },
 };
 
 enum { ROWS = sizeof rows / sizeof *rows };
@@ -569,7 +584,7 @@ static int row_read(struct cluster_parse *p, const struct row *row, unsigned bef
 	if (!row->repeats && before > opened[row->section].line)
 		return FAIL(p, "remove one of the two", "%s is in line %u already", row->name,
 			    before);
-	if (p->reader.words_count != (is_pair ? 3 : 2) || !value[0])
+	if ((p->reader.words_count != (is_pair ? 3 : 2) && row->set != set_user) || !value[0])
 		return FAIL(p, "put quotes around a value with blanks", "%s takes %s", row->name,
 			    is_pair ? "the name of a lock, and a disk" : "one value");
 	return row->set(p, row, value);
@@ -589,28 +604,40 @@ static int name_unknown(struct cluster_parse *p, const char *name)
 	return FAIL(p, remedy, "%.60s: unknown name", name);
 }
 
+static const struct row *row_find(const char *name)
+{
+	for (const struct row *row = rows; row < rows + ROWS; row++)
+		if (strcasecmp(name, row->name) == 0)
+			return row;
+	return nullptr;
+}
+
+bool cluster_conf_is_setting(const char *name)
+{
+	return row_find(name) || cluster_vendor_has(name);
+}
+
+bool cluster_parse_has(const struct cluster_parse *p, const char *name)
+{
+	return p->lines[row_find(name) - rows] != 0;
+}
+
 static int setting_read(struct cluster_parse *p)
 {
 	const char *name = conf_word(&p->reader, 0);
-	struct cluster_conf *conf = p->conf;
+	const struct row *row = row_find(name);
 
-	for (size_t i = 0; i < ROWS; i++) {
-		unsigned before = p->lines[i];
+	if (row) {
+		const unsigned before = p->lines[row - rows];
 
-		if (strcmp(name, rows[i].name) != 0)
-			continue;
-		p->lines[i] = p->reader.line;
-		if (rows[i].set)
-			return row_read(p, &rows[i], before);
-		if (!before && conf->ignored_count < CLUSTER_IGNORED_MAX)
-			conf->ignored[conf->ignored_count++] = (struct cluster_ignored){
-				rows[i].name, rows[i].why, p->reader.line
-			};
-		return 0;
+		p->lines[row - rows] = p->reader.line;
+		return row_read(p, row, before);
 	}
-	if (strcmp(name, "FENCE_LEVEL") == 0 && p->node)
+	if (strcasecmp(name, "FENCE_LEVEL") == 0 && p->node)
 		p->node->has_power = 1;
-	return strncmp(name, "FENCE_", 6) == 0 ? 0 : name_unknown(p, name);
+	if (strncasecmp(name, "FENCE_", 6) == 0)
+		return 0;
+	return cluster_vendor_has(name) ? cluster_vendor_read(p) : name_unknown(p, name);
 }
 
 int cluster_conf_read(struct cluster_conf *conf, const char *path, const char *text, size_t bytes,
@@ -635,6 +662,8 @@ int cluster_conf_read(struct cluster_conf *conf, const char *path, const char *t
 		return FAIL(&p, remedy, "%s%s%s", fault.word, fault.word[0] ? ": " : "",
 			    fault.problem);
 	}
+	interface_close(&p);
+	subnet_close(&p);
 	for (size_t i = 0; i < ROWS; i++)
 		if (!p.lines[i] && rows[i].defaults[p.profile])
 			*(uint32_t *)field(&p, &rows[i]) = rows[i].defaults[p.profile];

@@ -178,6 +178,9 @@ int cluster_conf_needs_power(const struct cluster_conf *conf);
 /* The line under which time proves no node's end (S5); NULL: there is none. */
 const char *cluster_conf_against_time(const struct cluster_conf *conf);
 
+/* Is this the name of a setting, of Holdfast or of Serviceguard? Those of fence devices are not. */
+bool cluster_conf_is_setting(const char *name);
+
 /* May a cluster or a node be called so? */
 int cluster_conf_is_name(const char *word);
 

@@ -209,7 +209,7 @@ static int rule_fencing(struct cluster_parse *p)
 			return FAIL(p, node->line,
 				    "give it a FENCE_LEVEL, add a GUARDED_DISK, or let a watchdog "
 				    "prove its end",
-				    "nothing can fence %s (S9): no fence device, no guarded disk, "
+				    "nothing can fence %s: no fence device, no guarded disk, "
 				    "and %s",
 				    node->name, cluster_conf_against_time(conf));
 	return 0;
@@ -217,10 +217,17 @@ static int rule_fencing(struct cluster_parse *p)
 
 static int rule_users(struct cluster_parse *p)
 {
-	for (unsigned i = 0; i < p->conf->users_count; i++)
-		if (p->conf->users[i].role == ROLE_NONE)
-			return FAIL(p, p->conf->users[i].line, "add USER_ROLE below it",
+	struct cluster_user *users = p->conf->users;
+
+	for (unsigned i = 0; i < p->conf->users_count; i++) {
+		if (i > 0 && users[i].line == users[i - 1].line) {
+			users[i].host = users[i - 1].host;
+			users[i].role = users[i - 1].role;
+		}
+		if (users[i].role == ROLE_NONE)
+			return FAIL(p, users[i].line, "add USER_ROLE below it",
 				    "this user has no role");
+	}
 	return 0;
 }
 
@@ -300,8 +307,8 @@ static void flaw_find(const struct cluster_parse *p)
 	struct cluster_parse noting = *p;
 
 	noting.err = &p->conf->flaw;
-	if (rule_tls(&noting) == 0)
-		rule_guards_lock(&noting);
+	if (rule_tls(&noting) == 0 && rule_guards_lock(&noting) == 0)
+		cluster_vendor_timeouts_check(&noting);
 }
 
 /* A node without NODE_ID gets the lowest number that is free. */

@@ -54,6 +54,13 @@ int draft_number(struct admin *admin, struct cluster_file *draft,
 /* To a file of mode 0600; NULL: to stdout. */
 int draft_write(struct admin *admin, const struct cluster_file *draft, const char *path);
 
+/* ---- draft_networks.c ---- */
+
+/* Rewrite the address lines of each node that lists its subnets in another order than the others.
+ * Pairs that are in force in `former` (may be NULL) stay, with a warning. */
+int draft_networks_pair(struct admin *admin, struct cluster_file *draft,
+			const struct cluster_conf *former);
+
 /* ---- draft_compose.c ---- */
 
 /* What a command line says. A text that was not given is NULL. */

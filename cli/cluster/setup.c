@@ -218,7 +218,7 @@ static int first_node_prepare(struct admin *admin, const struct cluster_file *dr
 
 int setup_found(struct admin *admin, struct cluster_file *draft, bool are_disks_checked)
 {
-	if (draft_number(admin, draft, NULL))
+	if (draft_networks_pair(admin, draft, nullptr) || draft_number(admin, draft, NULL))
 		return admin->err.rc;
 	if (draft_is_applied() ? resume_check(admin, draft)
 			       : first_node_prepare(admin, draft, are_disks_checked))

@@ -378,13 +378,15 @@ int check_run(struct admin *admin, struct check *check)
 {
 	struct cluster_file *draft = &check->draft, *applied = &check->applied;
 	int has_applied = !check->path || (!check->is_quick && draft_is_applied());
+	const struct cluster_conf *former;
 
 	if ((has_applied && draft_fetch(admin, applied, NULL)) ||
 	    draft_read(admin, draft, check->path ?: applied->path))
 		return admin->err.rc;
 	advise(admin, as_forecast(check));
 	check->is_same = strcmp(draft->text, applied->text) == 0;
-	if (draft_number(admin, draft, has_applied ? &applied->conf : NULL))
+	former = has_applied ? &applied->conf : nullptr;
+	if (draft_networks_pair(admin, draft, former) || draft_number(admin, draft, former))
 		return admin->err.rc;
 	check->is_same |= strcmp(draft->text, applied->text) == 0;
 	if (!check->is_same && draft_new_check(admin, draft))

@@ -159,11 +159,64 @@ static void later_rules_leave_a_file_readable(void **)
 	assert_non_null(strstr(conf.flaw.text, "f:3: a guarded disk needs a lock disk"));
 }
 
+static void names_of_serviceguard_are_noted_or_refused(void **)
+{
+	good(TWO "FAILOVER_OPTIMIZATION NONE\nSITE x\nSITE y\nNETWORK_INTERFACE lan2\n"
+		 "SUBNET 10.0.0.0\nIP_MONITOR ON\n");
+	assert_int_equal(conf.ignored_count, 4);
+	assert_string_equal(conf.ignored[0].name, "FAILOVER_OPTIMIZATION");
+	assert_int_equal(conf.ignored[1].line, 8);
+	assert_int_equal(conf.ignored[2].line, 10);
+	assert_int_equal(conf.ignored[3].line, 11);
+	good(TWO "NETWORK_INTERFACE lan2\nSTATIONARY_IP 10.1.0.2\n"
+		 "SUBNET 10.0.0.0\nIP_MONITOR ON\nPOLLING_TARGET 10.0.0.9\n");
+	assert_int_equal(conf.ignored_count, 0);
+	bad(TWO "OPS_VOLUME_GROUP /dev/vg\n", "f:7: OPS_VOLUME_GROUP: a volume group is never");
+	bad(TWO "GENERIC_RESOURCE_CMD /m\n", "f:7: GENERIC_RESOURCE_CMD: Holdfast runs no");
+}
+
+static void one_policy_names_several_users(void **)
+{
+	char text[512] = TWO "USER_NAME";
+
+	good(TWO "USER_NAME ann bo cy\nUSER_HOST a\nUSER_ROLE package_admin\n"
+		 "USER_NAME di\nUSER_ROLE MONITOR\n");
+	assert_int_equal(conf.users_count, 4);
+	assert_string_equal(conf.users[2].name, "cy");
+	assert_string_equal(conf.users[2].host, "a");
+	assert_int_equal(conf.users[2].role, ROLE_PACKAGE_ADMIN);
+	assert_null(conf.users[3].host);
+	assert_int_equal(conf.users[3].role, ROLE_MONITOR);
+	for (int i = 0; i <= CLUSTER_USERS_MAX; i++)
+		strcat(text, " u");
+	bad(text, "f:7: more than 32 users");
+}
+
+static void a_raised_timeout_is_not_shortened(void **)
+{
+	static const char *const cases[][2] = {
+		{ TWO "NODE_TIMEOUT 8000000\n", "add the line \"MEMBER_TIMEOUT 8s\"" },
+		{ TWO "QS_TIMEOUT_EXTENSION 2500001\n", "add the line \"MEMBER_TIMEOUT 2501ms\"" },
+		{ TWO "CONFIGURED_IO_TIMEOUT_EXTENSION 10000000\n",
+		  "add the line \"IO_DRAIN_TIME 10s\"" },
+		{ TWO "NODE_TIMEOUT long\n", "write a number of microseconds" },
+		{ TWO "NODE_TIMEOUT 2000000\nCONFIGURED_IO_TIMEOUT_EXTENSION 0\n", "" },
+		{ TWO "NODE_TIMEOUT 8000000\nMEMBER_TIMEOUT 2S\n", "" },
+	};
+
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		/* A file in force stays readable, and keeps its meaning. */
+		good(cases[i][0]);
+		assert_int_equal(conf.member_ms, 2000);
+		assert_string_equal(conf.flaw.next, cases[i][1]);
+	}
+}
+
 static void no_fencing_no_start(void **)
 {
-	bad(TWO "WATCHDOG_TIMEOUT none\nFENCE_LEVEL 1 d\n", "f:3: nothing can fence a (S9)");
-	bad(TWO "NO_QUORUM_POLICY freeze\n", "f:3: nothing can fence a (S9)");
-	bad(TWO "WATCHDOG_PROOF no\n", "f:3: nothing can fence a (S9)");
+	bad(TWO "WATCHDOG_TIMEOUT none\nFENCE_LEVEL 1 d\n", "f:3: nothing can fence a:");
+	bad(TWO "NO_QUORUM_POLICY freeze\n", "f:3: nothing can fence a:");
+	bad(TWO "WATCHDOG_PROOF no\n", "f:3: nothing can fence a:");
 	good(TWO "WATCHDOG_TIMEOUT none\nGUARDED_DISK db /data\n");
 	good(NAME "WATCHDOG_TIMEOUT none\n" A "FENCE_LEVEL 1 d\n");
 }
@@ -231,6 +284,9 @@ int main(void)
 		cmocka_unit_test(capacities_are_shared_by_name),
 		cmocka_unit_test(each_rule_names_line_and_remedy),
 		cmocka_unit_test(later_rules_leave_a_file_readable),
+		cmocka_unit_test(names_of_serviceguard_are_noted_or_refused),
+		cmocka_unit_test(one_policy_names_several_users),
+		cmocka_unit_test(a_raised_timeout_is_not_shortened),
 		cmocka_unit_test(no_fencing_no_start),
 		cmocka_unit_test(the_forecast_agrees_with_the_weights_of_a_view),
 		cmocka_unit_test(the_chain_adds_up),

@@ -33,6 +33,48 @@ create() {
 		"reservation 2000 power 2592 watchdog 16788 lifetime 4555" ]
 }
 
+# networks A1 A2 B1 B2: a cluster file of two nodes with these heartbeat addresses.
+networks() {
+	printf '%s\n' "CLUSTER_NAME c" "CLUSTER_LOCK_LUN $PWD/disk" \
+		"NODE_NAME a" "NODE_ID 1" "HEARTBEAT_IP $1" "HEARTBEAT_IP $2" \
+		"NODE_NAME b" "NODE_ID 2" "NETWORK_INTERFACE eth2" "HEARTBEAT_IP $3" "STATIONARY_IP fd00::9" \
+		"NETWORK_INTERFACE eth1" "HEARTBEAT_IP $4" >networks.conf
+}
+
+@test "networks in another order are paired by subnet, and routed ones stay as written" {
+	local paired a1 a2 b1 b2
+	while read -r paired a1 a2 b1 b2; do
+		networks "$a1" "$a2" "$b1" "$b2"
+		run -0 cmcheckconf -k -C networks.conf
+		[ "$(grep -c "paired by subnet, its first is $b2\$" <<<"$output")" = "$paired" ]
+	done <<-END
+		1 10.0.1.1 10.0.2.1 10.0.2.2 10.0.1.2
+		1 10.1.0.1 10.2.0.1 10.2.7.2 10.1.9.2
+		1 10.0.0.1 10.0.0.5 10.0.0.6 10.0.0.2
+		1 fd00:1::1 fd00:2::1 fd00:2::2 fd00:1::2
+		0 10.0.1.1 10.0.2.1 10.0.1.2 10.0.2.2
+		0 10.0.1.1 10.0.2.1 10.0.3.2 10.0.0.2
+		0 10.0.0.1 10.0.0.2 10.0.0.4 10.0.0.3
+	END
+}
+
+@test "the stored file has the networks in one order, each with its interface" {
+	networks 127.0.1.1 127.0.2.1 127.0.2.2 127.0.1.2
+	truncate -s 64M disk
+	run -1 cmapplyconf -f -C networks.conf --node a --timeout 0.1
+	[ "$(sed -n '/^NODE_NAME b/,$p' state/cluster.conf | awk '/_I[NP]/ { print $2 }' | xargs)" = \
+		"eth1 127.0.1.2 eth2 127.0.2.2 fd00::9" ]
+}
+
+@test "networks that are in force in another order keep their pairs, with a warning" {
+	networks 127.0.1.1 127.0.2.1 127.0.2.2 127.0.1.2
+	truncate -s 64M disk
+	run -1 cmapplyconf -f -C networks.conf --node a --timeout 0.1
+	cp networks.conf state/cluster.conf
+	run cmcheckconf
+	[[ $output == *"addresses of b and a across subnets"* && $output != *"paired by subnet"* ]]
+}
+
 @test "no cluster is made with a guarded disk and no lock disk" {
 	run ! holdfast cluster create a=127.0.0.1 b=127.0.0.2 --node a --quorum-server 127.0.0.3 --guard db=/dev/null --timeout 0.1
 	[[ $output == *"needs a lock disk"* && ! -e state/cluster.conf ]]
