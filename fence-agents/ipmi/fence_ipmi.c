@@ -28,6 +28,8 @@ static const int auth_types[] = { 2, 4, 0 }; /* table 13-8 */
 static const char *const privilege_words[] = { "callback", "user", "operator", "administrator",
 					       NULL };
 
+static const char runs_nothing[] = "No effect; accepted because fence_ipmilan has it";
+
 static const struct fence_option options[] = {
 	FENCE_STD("ip", .flags = FENCE_OPT_REQUIRED,
 		  .desc = "Address or name of the BMC; several, separated by commas, when one BMC "
@@ -82,6 +84,14 @@ static const struct fence_option options[] = {
 		.desc = "IPMB address (0x82) of the controller behind the BMC whose machine is "
 			"meant, in a chassis that has one BMC for all",
 	},
+	/* fence_ipmilan runs ipmitool, and has these for it. */
+	{ .name = "ipmitool_timeout",
+	  .type = FENCE_OPT_SECONDS,
+	  .desc = "No effect; login_timeout and shell_timeout limit the wait for the BMC" },
+	{ .name = "ipmitool_path", .type = FENCE_OPT_STRING, .desc = runs_nothing },
+	{ .name = "use_sudo", .legacy = "sudo", .type = FENCE_OPT_BOOL, .desc = runs_nothing },
+	{ .name = "sudo_path", .type = FENCE_OPT_STRING, .desc = runs_nothing },
+	FENCE_STD("plug_separator", .desc = "No effect; a BMC has no plugs"),
 	{ .name = NULL },
 };
 
@@ -162,6 +172,23 @@ static int op_validate(struct fence_ctx *ctx)
 		return fence_fail(ctx, RC_CONFIG, "give an even number up to 0xee",
 				  "target=\"%s\" is no IPMB address", fence_opt(ctx, "target"));
 	return check_key(ctx);
+}
+
+/* The SDK's `validate`; runs once. */
+static int options_check(struct fence_ctx *ctx)
+{
+	static const char *const timeouts[] = { "login_timeout", "shell_timeout" };
+
+	for (size_t i = 0; i < sizeof timeouts / sizeof *timeouts; i++) {
+		const int64_t ms = fence_opt_ms(ctx, timeouts[i]);
+
+		if (ms > 0 && ms < fence_opt_ms(ctx, "ipmitool_timeout"))
+			fence_warn(
+				ctx,
+				"ipmitool_timeout=%s has no effect, and %s is only %g s; raise it",
+				fence_opt(ctx, "ipmitool_timeout"), timeouts[i], (double)ms / 1e3);
+	}
+	return op_validate(ctx);
 }
 
 static void login_fill(struct fence_ctx *ctx, struct ipmi_login *login)
@@ -349,7 +376,7 @@ static const struct fence_agent agent_ipmi = {
 		"ip= too, the BMC by which Pacemaker sees whether the device works.",
 	.vendor_url = "",
 	.options = options,
-	.validate = op_validate,
+	.validate = options_check,
 	.open = op_open,
 	.power_get = op_power_get,
 	.power_set = op_power_set,

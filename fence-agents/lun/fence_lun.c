@@ -30,6 +30,7 @@ static const struct fence_option options[] = {
 	{ .name = "devices",
 	  .type = FENCE_OPT_STRING,
 	  .flags = FENCE_OPT_REQUIRED,
+	  .shortopt = 'd',
 	  .desc = "Logical units with the data, separated by blanks or commas: /dev/sdX, "
 		  "/dev/disk/by-id/"
 		  "..., /dev/sgN, or iscsi://[user@]host[:port]/iqn/lun. Paths to the same unit "
@@ -61,6 +62,7 @@ static const struct fence_option options[] = {
 		  "but no path of this node carries it any more" },
 	{ .name = "aptpl",
 	  .type = FENCE_OPT_BOOL,
+	  .shortopt = 'a',
 	  .def = "1",
 	  .desc = "Ask the target to keep registrations through a loss of its power, where it "
 		  "can" },

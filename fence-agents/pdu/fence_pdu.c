@@ -7,6 +7,7 @@
  * (fence-agents/devices, holdfast-device(5)); device.c of the snmp library works by it,
  * session_io.c holds the session. The SDK decides, verifies and retries.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -124,6 +125,9 @@ static int unit_set(struct fence_ctx *ctx, struct pdu_agent *agent)
 {
 	if (!fence_opt_given(ctx, "switch"))
 		return 0;
+	/* The usual agents take switch=1 for every device. */
+	if (agent->profile.index.count < 2 && fence_opt_int(ctx, "switch") == 1)
+		return 0;
 	if (agent->profile.index.count < 2)
 		return fence_fail(ctx, RC_CONFIG,
 				  "drop switch=", "devices of profile %s have no units",
@@ -135,12 +139,16 @@ static int unit_set(struct fence_ctx *ctx, struct pdu_agent *agent)
 /* ---- open and close ---- */
 
 /* Open a session and hear the device, which proves the login. */
-static int session_try(struct fence_ctx *ctx, struct pdu_agent *agent, enum profile_version version,
-		       const struct profile *known, struct device_identity *identity,
-		       int64_t limit_ms, struct err *err)
+static int session_try(struct fence_ctx *ctx, struct pdu_agent *agent,
+		       const struct login_attempt *attempt, const struct profile *known,
+		       struct device_identity *identity, int64_t limit_ms, struct err *err)
 {
-	int rc = session_open(ctx, &agent->login, version, &agent->transport, err);
+	int rc;
 
+	session_close(agent->transport);
+	agent->login.auth_prot = attempt->auth_prot;
+	agent->login.priv_prot = attempt->priv_prot;
+	rc = session_open(ctx, &agent->login, attempt->version, &agent->transport, err);
 	if (rc)
 		return rc;
 	session_limit(agent->transport, limit_ms);
@@ -159,32 +167,41 @@ static int64_t reach_ms(const struct fence_ctx *ctx)
 	return login_ms > 0 && login_ms < left_ms ? login_ms : left_ms;
 }
 
-/* With no version told, version 1 comes first, which nearly all speak, and has half of the time;
- * some are set to 2c alone. */
+/* Try the logins in turn. Each SNMP version has an equal share of the time. */
 static int session_start(struct fence_ctx *ctx, struct pdu_agent *agent,
 			 const struct profile *known, struct device_identity *identity)
 {
-	const char *word = fence_opt(ctx, "snmp_version");
-	enum profile_version version = known ? known->version : PROFILE_V1;
-	int open_choice = !word && !pdu_options_want_v3(ctx);
-	int64_t limit_ms = open_choice ? reach_ms(ctx) / 2 : reach_ms(ctx);
-	struct err err = { 0 };
-	int rc;
+	struct login_attempt attempts[LOGIN_ATTEMPTS_MAX];
+	const size_t count = pdu_login_attempts(ctx, known, attempts);
+	int64_t limit_ms, versions = 1;
+	struct err first = { 0 };
 
-	if (pdu_options_want_v3(ctx))
-		version = PROFILE_V3;
-	else if (word)
-		version = strcmp(word, "2c") == 0 ? PROFILE_V2C : PROFILE_V1;
-	else if (version == PROFILE_V3)
-		version = PROFILE_V1;
-	rc = session_try(ctx, agent, version, known, identity, limit_ms, &err);
-	if (rc == RC_UNREACHABLE && open_choice) {
-		session_close(agent->transport);
-		agent->transport = NULL;
-		version = version == PROFILE_V1 ? PROFILE_V2C : PROFILE_V1;
-		rc = session_try(ctx, agent, version, known, identity, limit_ms, &err);
+	for (size_t i = 1; i < count; i++)
+		versions += attempts[i].version != attempts[i - 1].version;
+	limit_ms = reach_ms(ctx) / versions;
+	for (size_t i = 0; i < count && (i == 0 || fence_left_ms(ctx) > 0); i++) {
+		struct err err = { 0 };
+		int rc;
+
+		/* Other protocols do not help with a device that is silent to version 3. */
+		if (attempts[i].version == PROFILE_V3 && first.rc == RC_UNREACHABLE)
+			continue;
+		rc = session_try(ctx, agent, &attempts[i], known, identity, limit_ms, &err);
+		if (rc == 0)
+			return 0;
+		/* A refused login says more than the silence that follows it. */
+		if (first.rc != RC_AUTH)
+			first = err;
+		if (rc != RC_UNREACHABLE && rc != RC_AUTH)
+			break;
 	}
-	return rc ? fail(ctx, &err) : 0;
+	if (!fence_opt(ctx, "snmp_version") && attempts[count - 1].version == PROFILE_V3) {
+		const size_t used = strlen(first.next);
+
+		snprintf(first.next + used, sizeof first.next - used,
+			 "%sif the login is not for SNMP 3, set snmp_version=1", used ? "; " : "");
+	}
+	return fail(ctx, &first);
 }
 
 /* All that takes files; from then on the agent needs the network alone. */
@@ -348,7 +365,8 @@ static int op_privilege(struct fence_ctx *ctx, const char *plug)
 		return rc;
 	/* Of a plug that is given by name the number tells which other one it is. */
 	profile_plug_write(agent->device.profile, &index, number, sizeof number);
-	if (plug[strspn(plug, "0123456789")] != '\0' && strcmp(plug, number) != 0)
+	if ((plug[0] == '0' || plug[strspn(plug, "0123456789")] != '\0') &&
+	    strcmp(plug, number) != 0)
 		fence_plug_name(ctx, plug, number);
 	rc = device_probe(&agent->device, &index, &probe, &err);
 	for (size_t i = 0; i < PROFILE_NAMES_MAX; i++)

@@ -13,7 +13,8 @@ enum { NAMES_MS = 5000 };
 
 static int is_number(const struct device *device, const char *plug, struct oid_index *index)
 {
-	return profile_plug_read(device->profile, plug, device->unit, index) == 0;
+	return profile_plug_read(device->profile, plug, device->unit, index) == 0 ||
+	       device_usual_plug_read(device, plug, index);
 }
 
 /* The first plug of this action that is given as a number; NULL when none is. */
@@ -41,8 +42,10 @@ static int row_is_chosen(const struct fence_ctx *ctx, const struct device *devic
 	const char *plug;
 
 	for (size_t i = 0; (plug = fence_plug(ctx, i)); i++)
-		if (is_number(device, plug, &index) ? row_is_at(row, &index)
-						    : device_row_is_called(row, plug))
+		if (profile_plug_read(device->profile, plug, device->unit, &index) == 0
+			    ? row_is_at(row, &index)
+			    : device_row_is_called(row, plug) ||
+				      (is_number(device, plug, &index) && row_is_at(row, &index)))
 			return 1;
 	return 0;
 }

@@ -28,6 +28,14 @@ struct session_login {
 	const char *engine; /* hexadecimal digits; "": any */
 };
 
+/* One way to log in, where the options leave the version or the protocols open. */
+struct login_attempt {
+	enum profile_version version;
+	const char *auth_prot, *priv_prot;
+};
+
+enum { LOGIN_ATTEMPTS_MAX = 6 };
+
 extern const struct fence_option pdu_options[];
 
 /* The value of an option; "" if it has none. */
@@ -36,9 +44,14 @@ const char *pdu_option_text(const struct fence_ctx *ctx, const char *name);
 /* The SDK's `validate`. */
 int pdu_options_check(struct fence_ctx *ctx);
 
-/* Do the options ask for SNMP version 3? */
+/* Is SNMP version 3 tried? */
 int pdu_options_want_v3(const struct fence_ctx *ctx);
 
+/* What to try, in this order; returns how many. `known` is the profile of device=, or NULL. */
+size_t pdu_login_attempts(const struct fence_ctx *ctx, const struct profile *known,
+			  struct login_attempt attempts[LOGIN_ATTEMPTS_MAX]);
+
+/* Fill all but the protocols, which come from an attempt. */
 void pdu_login_fill(const struct fence_ctx *ctx, const struct profile *profile,
 		    struct session_login *login);
 

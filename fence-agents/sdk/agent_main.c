@@ -91,7 +91,7 @@ static void debug_open(struct fence_ctx *ctx)
 	const char *path = fence_opt(ctx, "debug_file");
 	int fd;
 
-	ctx->verbose = fence_opt_bool(ctx, "verbose");
+	ctx->verbose = fence_opt_bool(ctx, "verbose") || fence_opt_int(ctx, "verbose_level") > 0;
 	if (!path || !*path)
 		return;
 	fd = append_open(path);

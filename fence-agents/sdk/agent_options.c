@@ -67,9 +67,8 @@ static const struct fence_option common_options[] = {
 	{ .name = "retry_on",
 	  .type = FENCE_OPT_INT,
 	  .def = "1",
-	  .min = 1,
 	  .max = 100,
-	  .desc = "How often to send the on command while the plug stays off" },
+	  .desc = "How often to send the on command while the plug stays off; 0 counts as 1" },
 	{ .name = "delay",
 	  .type = FENCE_OPT_SECONDS,
 	  .def = "0",
@@ -94,6 +93,7 @@ static const struct fence_option common_options[] = {
 	  .shortopt = 'v',
 	  .def = "0",
 	  .desc = "Tell each step on stderr" },
+	{ .name = "verbose_level", .type = FENCE_OPT_INT, .desc = "Above 0: the same as verbose" },
 	{ .name = "debug_file",
 	  .legacy = "debug",
 	  .type = FENCE_OPT_STRING,
@@ -176,6 +176,11 @@ static const struct fence_option standard_options[] = {
 	  .type = FENCE_OPT_STRING,
 	  .def = ",",
 	  .desc = "What separates several plugs" },
+	{ .name = "separator",
+	  .type = FENCE_OPT_STRING,
+	  .shortopt = 'C',
+	  .def = ",",
+	  .desc = "What separates the fields that list and list-status print" },
 };
 
 enum {
@@ -446,6 +451,10 @@ int agent_value_set(struct fence_ctx *ctx, struct agent_value *value, const char
 		return err_set(&ctx->err, RC_CONFIG, "see --help", "%s=\"%s\" is not %s",
 			       value->option.name,
 			       value->option.flags & FENCE_OPT_SECRET ? "(hidden)" : text, want);
+	/* Agents compare a choice with their own spelling of it. */
+	for (const char *const *c = value->option.choices; c && *c; c++)
+		if (strcasecmp(*c, text) == 0)
+			text = *c;
 	copy = strdup(text);
 	if (!copy)
 		return err_set(&ctx->err, RC_INTERNAL, NULL, "out of memory");
@@ -494,7 +503,8 @@ int agent_options_check(struct fence_ctx *ctx)
 		if ((value->option.flags & FENCE_OPT_REQUIRED) && !value->given &&
 		    !value->option.def && !agent_name_equal(value->option.name, "action"))
 			return err_set(&ctx->err, RC_CONFIG, "give it on stdin or in argv",
-				       "%s= is missing", value->option.name);
+				       "%s= is missing (%s)", value->option.name,
+				       value->option.desc);
 		if ((value->option.flags & FENCE_OPT_REQUIRED) && value->text && !*value->text)
 			return err_set(&ctx->err, RC_CONFIG, "give it a value", "%s= is empty",
 				       value->option.name);

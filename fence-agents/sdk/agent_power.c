@@ -68,6 +68,7 @@ static struct power_event act_run(struct fence_ctx *ctx, const struct power_act 
 static struct power_core_config config_make(const struct fence_ctx *ctx, enum power_op op)
 {
 	int64_t timeout_ms = fence_opt_ms(ctx, "power_timeout");
+	const int64_t retry_on = fence_opt_int(ctx, "retry_on");
 	int64_t poll_ms = fence_opt_ms(ctx, "stonith_status_sleep");
 
 	return (struct power_core_config){
@@ -79,7 +80,7 @@ static struct power_core_config config_make(const struct fence_ctx *ctx, enum po
 		.off_ms = agent_off_ms(ctx),
 		.holds_off = agent_holds_off(ctx),
 		.reach_ms = fence_opt_ms(ctx, "login_timeout"),
-		.on_tries = (unsigned)fence_opt_int(ctx, "retry_on"),
+		.on_tries = retry_on > 0 ? (unsigned)retry_on : 1,
 		.deadline = ctx->deadline,
 	};
 }

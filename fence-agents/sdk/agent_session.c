@@ -83,7 +83,8 @@ static int64_t derived_ms(const struct fence_ctx *ctx)
 	int64_t half_ms = add_ms(fence_opt_ms(ctx, "power_wait"), timeout_ms(ctx, "power_timeout"));
 	int64_t shell_ms = timeout_ms(ctx, "shell_timeout");
 	int64_t total_ms = timeout_ms(ctx, "login_timeout");
-	int64_t on_tries = fence_opt_int(ctx, "retry_on");
+	const int64_t retry_on = fence_opt_int(ctx, "retry_on");
+	const int64_t on_tries = retry_on > 0 ? retry_on : 1;
 	size_t plugs_count = plugs_expected(ctx);
 	enum agent_action_id id = ctx->action->id;
 

@@ -28,8 +28,7 @@ int device_identify(struct transport *transport, const struct profile *known,
 	rc = transport->get(transport, vars, has_base ? 3 : 2, err);
 	if (rc)
 		return rc;
-	identity->has_object_id = vars[0].kind == SNMP_OBJECT;
-	identity->object_id = vars[0].object;
+	identity->has_object_id = snmp_var_object(&vars[0], &identity->object_id);
 	if (vars[1].kind == SNMP_TEXT)
 		text_clean(identity->descr, sizeof identity->descr, vars[1].text,
 			   strlen(vars[1].text));
@@ -48,10 +47,10 @@ static int base_take(struct device *device, const struct snmp_var *var, struct e
 		return err_set(err, RC_UNSUPPORTED, "choose the profile with device=",
 			       "the device lacks %s, which profile %s is based on", at,
 			       profile->name);
-	if (var->kind != SNMP_OBJECT || !oid_is_below(&var->object, &profile->base_within))
+	if (!snmp_var_object(var, &device->base) ||
+	    !oid_is_below(&device->base, &profile->base_within))
 		return err_set(err, RC_PROTOCOL, "choose the profile with device=",
 			       "%s does not name a table that profile %s knows", at, profile->name);
-	device->base = var->object;
 	return 0;
 }
 

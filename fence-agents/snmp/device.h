@@ -114,4 +114,8 @@ const char *device_row_name(const struct device_row *row);
 /* Does the device call it so, byte for byte, by any of its names? */
 int device_row_is_called(const struct device_row *row, const char *name);
 
+/* Read a plug number as fence_apc_snmp and its kin also write it: "07", or "2:7" for outlet 7 of
+ * unit 2. device_find() falls back on this if no outlet has such a name. */
+bool device_usual_plug_read(const struct device *device, const char *text, struct oid_index *index);
+
 #endif

@@ -362,6 +362,8 @@ static int name_find(const struct device *device, const struct device_rows *rows
 			*index = row->index;
 		found++;
 	}
+	if (found == 0 && device_usual_plug_read(device, text, index))
+		return 0;
 	if (found == 0)
 		return err_set(err, RC_NO_SUCH_PLUG, "see action=list",
 			       "no outlet has this number or name");
@@ -373,6 +375,28 @@ static int name_find(const struct device *device, const struct device_rows *rows
 	return 0;
 }
 
+bool device_usual_plug_read(const struct device *device, const char *text, struct oid_index *index)
+{
+	const bool has_unit = strchr(text, ':');
+	char *end, plain[DEVICE_PLUG_MAX];
+	unsigned long unit, outlet;
+
+	if (text[strspn(text, "0123456789:")] || !*text || *text == ':' ||
+	    text[strlen(text) - 1] == ':')
+		return false;
+	outlet = unit = strtoul(text, &end, 10);
+	if (has_unit)
+		outlet = strtoul(end + 1, &end, 10);
+	if (*end)
+		return false;
+	if (has_unit && (device->profile->index.count > 1 || unit != 1))
+		snprintf(plain, sizeof plain, "%lu.%lu", unit, outlet);
+	else
+		snprintf(plain, sizeof plain, "%lu", outlet);
+	return device->profile->index.count <= 2 &&
+	       profile_plug_read(device->profile, plain, device->unit, index) == 0;
+}
+
 int device_find(const struct device *device, const char *text, struct oid_index *index,
 		struct err *err)
 {
@@ -380,6 +404,8 @@ int device_find(const struct device *device, const char *text, struct oid_index 
 	int rc;
 
 	if (profile_plug_read(device->profile, text, device->unit, index) == 0)
+		return 0;
+	if (device->profile->names_count == 0 && device_usual_plug_read(device, text, index))
 		return 0;
 	if (device->profile->names_count == 0)
 		return err_set(err, RC_NO_SUCH_PLUG, "give its number, see action=list",

@@ -36,14 +36,41 @@ static int decimal_read(const char *text, size_t length, int64_t *number)
 	return 1;
 }
 
+/* A text value without the blanks, line ends and NUL that devices put around it; empty for any
+ * other value. */
+static const char *text_trimmed(const struct snmp_var *var, size_t *length)
+{
+	static const char padding[] = " \t\r\n"; /* and its NUL */
+	const char *text = var->text;
+
+	*length = var->kind == SNMP_TEXT && var->length < SNMP_TEXT_MAX ? var->length : 0;
+	while (*length > 0 && memchr(padding, text[*length - 1], sizeof padding))
+		--*length;
+	for (; *length > 0 && *text == ' '; --*length)
+		text++;
+	return text;
+}
+
 int snmp_var_number(const struct snmp_var *var, int64_t *number)
 {
-	if (var->kind == SNMP_NUMBER) {
-		*number = var->number;
-		return 1;
-	}
-	return var->kind == SNMP_TEXT && var->length < SNMP_TEXT_MAX &&
-	       decimal_read(var->text, var->length, number);
+	size_t length;
+	const char *text = text_trimmed(var, &length);
+
+	if (var->kind != SNMP_NUMBER)
+		return decimal_read(text, length, number);
+	*number = var->number;
+	return 1;
+}
+
+bool snmp_var_object(const struct snmp_var *var, struct oid *object)
+{
+	size_t length;
+	const char *text = text_trimmed(var, &length);
+
+	if (var->kind != SNMP_OBJECT)
+		return oid_read(text, length, object) == 0;
+	*object = var->object;
+	return true;
 }
 
 static int hex_digit(char c)

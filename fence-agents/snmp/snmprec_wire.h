@@ -44,6 +44,9 @@ void snmp_var_text(struct snmp_var *var, const char *text, size_t length);
 /* The value as a whole number: numbers, and texts that are one. 0 when it is neither. */
 int snmp_var_number(const struct snmp_var *var, int64_t *number);
 
+/* The value as an OID: OIDs, and texts that are one, as some devices send. False when it is neither. */
+bool snmp_var_object(const struct snmp_var *var, struct oid *object);
+
 /* One line without its end. 1: *var is filled; 0: nothing on this line; RC_CONFIG: it is no line of
  * a walk, *problem says why (static text). */
 int snmprec_line_read(const char *line, size_t length, struct snmp_var *var, const char **problem);

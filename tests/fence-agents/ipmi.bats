@@ -106,6 +106,18 @@ network() {
 	port=$(<"$out")
 }
 
+# ---- option sets of fence_ipmilan ----
+
+@test "choices in capitals mean what they say, and options for ipmitool are accepted" {
+	agent status lanplus=0 auth=MD5 use_sudo=0 ipmitool_path=/usr/bin/ipmitool ipmitool_timeout=2
+	holds '.state == "on"'
+	[ -z "$stderr" ]
+	agent off privlvl=USER
+	fails privilege ""
+	agent validate-all ipmitool_timeout=10
+	[[ $status == 0 && $stderr == *"login_timeout is only 5 s"* ]]
+}
+
 # ---- every action ----
 
 @test "status tells on from off, and ipmitool agrees" {

@@ -153,9 +153,9 @@ static void test_blanks_and_quotes(void **state)
 
 static void test_types_are_checked(void **)
 {
-	static const char *const wrong[] = { "ipport=0",   "ipport=65536", "ipport=12x",
-					     "ipport=",	   "side=middle",  "power_timeout=soon",
-					     "retry_on=0", "method=off" };
+	static const char *const wrong[] = { "ipport=0",     "ipport=65536", "ipport=12x",
+					     "ipport=",	     "side=middle",  "power_timeout=soon",
+					     "retry_on=101", "method=off" };
 
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
 		void *fresh = NULL;
