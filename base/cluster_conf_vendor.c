@@ -5,8 +5,8 @@
  * Caller: cluster_conf.c, for each name that its own table lacks. A name is noted as without effect
  * if the cluster works as the admin expects without it. Otherwise it is refused.
  */
-#include <fnmatch.h>
 #include <stdio.h>
+#include <string.h>
 #include <strings.h>
 
 #include "base/cluster_conf_parts.h"
@@ -65,15 +65,15 @@ static const char no_rac[] = "Holdfast does not manage Oracle RAC";
 static const char remove_line[] = "remove this line";
 
 static const struct refused_name {
-	const char *pattern, *problem, *remedy;
+	const char *prefix, *problem, *remedy;
 } refused_names[] = {
-	{ "GENERIC_RESOURCE_*", "Holdfast runs no monitors for the whole cluster",
+	{ "GENERIC_RESOURCE_", "Holdfast runs no monitors for the whole cluster",
 	  "write generic_resource_name into the package's file, and run the monitor as a "
 	  "service of the package" },
 	{ "OPS_VOLUME_GROUP", "a volume group is never active on several nodes at once",
 	  "name it with vg in one package, and its disks with GUARDED_DISK" },
-	{ "DLM_*", no_rac, remove_line },
-	{ "GMS_*", no_rac, remove_line },
+	{ "DLM_", no_rac, remove_line },
+	{ "GMS_", no_rac, remove_line },
 	{ "PACKAGE_NAME", "this is a package's file, not a cluster file", "give it with -P" },
 };
 
@@ -98,7 +98,8 @@ static const struct ignored_name *ignored_find(const char *name)
 static const struct refused_name *refused_find(const char *name)
 {
 	for (size_t i = 0; i < sizeof refused_names / sizeof *refused_names; i++)
-		if (fnmatch(refused_names[i].pattern, name, FNM_CASEFOLD) == 0)
+		if (strncasecmp(name, refused_names[i].prefix, strlen(refused_names[i].prefix)) ==
+		    0)
 			return &refused_names[i];
 	return nullptr;
 }

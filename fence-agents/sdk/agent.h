@@ -101,7 +101,7 @@ struct fence_option {
  *	FENCE_STD("ip", .flags = FENCE_OPT_REQUIRED),
  *	FENCE_STD("ipport", .def = "623"),
  * There are ip, ipport, inet4_only, inet6_only, username, password (which brings password_file and
- * password_script with it), plug and plug_separator.
+ * password_script with it), plug, plug_separator and separator.
  * Some options every agent has without naming them: action, delay, the timeouts, method, retry_on,
  * json ..., and off_time where the device class is one that cuts the power. */
 #define FENCE_STD(n, ...) { .name = (n), .type = FENCE_OPT_STANDARD, ##__VA_ARGS__ }

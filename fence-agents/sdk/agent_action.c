@@ -213,7 +213,9 @@ static int run_reboot(struct fence_ctx *ctx)
 {
 	mono_t soonest_on = mono_add_ms(clock_now(), agent_off_ms(ctx));
 
-	if (strcasecmp(fence_opt(ctx, "method"), "cycle") != 0) {
+	/* A pill has one way to reboot, which fence_sbd calls cycle. */
+	if (strcasecmp(fence_opt(ctx, "method"), "cycle") != 0 ||
+	    ctx->agent->device_class == FENCE_CLASS_PILL) {
 		if (!mono_before(soonest_on, ctx->deadline))
 			return err_set(&ctx->err, RC_CONFIG,
 				       "raise action_timeout= or lower off_time=",

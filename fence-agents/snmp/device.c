@@ -78,7 +78,10 @@ static int template_at(const struct device *device, const struct oid_template *t
 
 	if (rc == RC_NO_SUCH_PLUG)
 		return err_set(err, rc, "see action=list", "the device does not have this outlet");
-	return rc ? err_set(err, rc, NULL, "the device names a table that is too long") : 0;
+	return rc ? err_set(err, rc, NULL,
+			    "the device names a table that is too long: at most %d numbers",
+			    OID_MAX)
+		  : 0;
 }
 
 static void value_take(const struct snmp_var *var, struct profile_value *value)
@@ -332,11 +335,13 @@ static int list_command(const struct device *device, const struct oid_index *ind
 			return rc;
 		rc = profile_field_set(var.text, var.length, field, command->text, list,
 				       sizeof list);
+		if (rc == RC_NO_SUCH_PLUG)
+			return err_set(err, rc, "see action=list",
+				       "the device does not have this outlet");
 		if (rc)
 			return err_set(err, rc, "see action=list",
-				       rc == RC_NO_SUCH_PLUG
-					       ? "the device does not have this outlet"
-					       : "the list of outlets is too long");
+				       "the list of outlets is too long: at most %zu bytes",
+				       sizeof list - 1);
 		wanted.oid = var.oid;
 		snmp_var_text(&wanted, list, strlen(list));
 		rc = device->transport->set(device->transport, &wanted, TRANSPORT_REPEATED, err);

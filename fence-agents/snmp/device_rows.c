@@ -294,8 +294,9 @@ int device_rows_read(const struct device *device, struct device_rows *rows, stru
 
 	*rows = (struct device_rows){ .announced = -1 };
 	if (columns_make(&w))
-		return err_set(err, RC_PROTOCOL,
-			       "check device=", "the device names a table that is too long");
+		return err_set(err, RC_PROTOCOL, "check device=",
+			       "the device names a table that is too long: at most %d numbers",
+			       OID_MAX);
 	rc = walk_run(&w, err);
 	if (rc)
 		return rc;

@@ -125,7 +125,7 @@ networks() {
 @test "S9: an agent that is not installed is no fencing, whatever is said of it" {
 	sed -i 's/^GUARDED_DISK.*/WATCHDOG_TIMEOUT none/; s/fence_ipmi.*/fence_missing\nFENCE_CUTS_POWER yes/' two-nodes-fenced.conf
 	run -1 cmcheckconf -k -C two-nodes-fenced.conf
-	[[ $output == *"is known to cut its power (S9)"* ]]
+	[[ $output == *"is known to cut its power"* ]]
 }
 
 @test "a level that cuts no power is no fencing" {
@@ -133,7 +133,7 @@ networks() {
 	cmcheckconf -k -C two-nodes-fenced.conf
 	sed -i s/fence_ipmi/fence_pill/ two-nodes-fenced.conf
 	run -1 cmcheckconf -k -C two-nodes-fenced.conf
-	[[ $output == *":6: no FENCE_LEVEL of a is known to cut its power (S9)"* ]]
+	[[ $output == *":6: no FENCE_LEVEL of a is known to cut its power"* ]]
 	sed -i '/^WATCHDOG_TIMEOUT none/d' two-nodes-fenced.conf
 	run -0 cmcheckconf -k -C two-nodes-fenced.conf
 	[[ $output == *$'\nwatchdog '* && $output != *$'\npower '* ]]

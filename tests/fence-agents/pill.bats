@@ -140,7 +140,7 @@ default_of() {
 	cluster --expiry node
 	gone=$(request "$dir/n1.sock" peers | jq '.peers[0].gone_ms')
 	[ "$gone" -gt $((lease + 2000)) ]
-	pill 0 reboot -n n2
+	pill 0 reboot -n n2 -m cycle # as fence_sbd is often set
 	json '.exit == 0 and .off_proven and .plugs[0].before == "on"'
 	# A node that was reset starts by itself; nobody waits for it.
 	json '.cause == "unsupported" and (.message | contains("off is proven"))'
