@@ -403,10 +403,10 @@ found() {
 
 # ---- the page ----
 
-@test "docs/writing-an-agent.md works as written" {
+@test "docs/vendors/writing-an-agent.md works as written" {
 	# The commands of the page in one script; one that must fail begins with an exclamation mark,
 	# which the shell would not hold against it.
-	sed -n '/^```sh$/,/^```$/{/^```/!p}' "$BATS_TEST_DIRNAME/../../docs/writing-an-agent.md" |
+	sed -n '/^```sh$/,/^```$/{/^```/!p}' "$BATS_TEST_DIRNAME/../../docs/vendors/writing-an-agent.md" |
 		sed -E 's/^! (.*)$/if \1; then echo "succeeded: \1"; exit 1; fi/' >page
 	[ "$(grep -c . page)" -gt 30 ]
 	# What the kit says of the skeletons is kept: it finds nothing that should be better either.

@@ -21,7 +21,7 @@ setup() {
 
 # The profile of the page.
 profile() {
-	sed -n '/^PROFILE /,/^PROFILE$/{/^PROFILE$/!p}' "$source/docs/writing-a-device-profile.md"
+	sed -n '/^PROFILE /,/^PROFILE$/{/^PROFILE$/!p}' "$source/docs/vendors/writing-a-device-profile.md"
 }
 
 # check [OPTION...]: of ./example-pdu.conf, JSON in ./report.
@@ -45,9 +45,9 @@ finding() { jq -r 'select(.kind == "finding") | .severity + ": " + .text' report
 	done
 }
 
-@test "docs/supported-devices.md is up to date" {
+@test "docs/vendors/supported-devices.md is up to date" {
 	holdfast device list --format markdown >table
-	diff "$source/docs/supported-devices.md" table
+	diff "$source/docs/vendors/supported-devices.md" table
 }
 
 @test "list: one row a profile, as text and JSON" {
@@ -170,10 +170,10 @@ finding() { jq -r 'select(.kind == "finding") | .severity + ": " + .text' report
 	[[ $(finding) == *"no switched outlets"* ]]
 }
 
-@test "docs/writing-a-device-profile.md works as written" {
+@test "docs/vendors/writing-a-device-profile.md works as written" {
 	mkdir docs
 	cp -r "$source/docs/examples" docs/
-	sed -n '/^```sh$/,/^```$/{/^```/!p}' "$source/docs/writing-a-device-profile.md" |
+	sed -n '/^```sh$/,/^```$/{/^```/!p}' "$source/docs/vendors/writing-a-device-profile.md" |
 		sed -E 's/^! (.*)$/if \1; then echo "succeeded: \1"; exit 1; fi/' >page
 	[ "$(grep -c . page)" -gt 20 ]
 	bash -eu page

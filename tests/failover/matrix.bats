@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# matrix.bats - the failure matrix of docs/packages.md, row by row, with real processes on two machines.
+# matrix.bats - the failure matrix of docs/guide/serviceguard.md, row by row, with real processes on two machines.
 #
 # Each test makes its failure happen on node a, writes the row that it has seen, and looks for it in that table.
 
@@ -40,7 +40,7 @@ row() {
 	nodes power on a
 	whole a b
 	echo "$seen"
-	grep -Fx "$seen" "$BATS_TEST_DIRNAME/../../docs/packages.md"
+	grep -Fx "$seen" "$BATS_TEST_DIRNAME/../../docs/guide/serviceguard.md"
 }
 
 service_fails() {

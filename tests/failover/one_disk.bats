@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# one_disk.bats - the recipe of docs/setup.md for two nodes with one disk: a partition for the lock, and one for the data.
+# one_disk.bats - the recipe of docs/guide/install.md for two nodes with one partitioned disk.
 
 bats_require_minimum_version 1.5.0
 load cluster
@@ -32,8 +32,8 @@ disk_attach() {
 
 # recipe N: that line of the guide, for these machines
 recipe() {
-	grep -A2 '^    a\$ holdfast cluster create.*by-partlabel' "$root/docs/setup.md" |
-		sed -n "s,10\.0\.0\.,10.13.1.,g; s,/usr/share/holdfast,/run,; $1s/^    .. //p"
+	grep -A2 '^    a\$ holdfast cluster create.*by-partlabel' "$root/docs/guide/install.md" |
+		sed -n "s,/usr/share/holdfast,/run,; $1s/^    .. //p"
 }
 
 # sql NODE STATEMENT
