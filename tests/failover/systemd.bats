@@ -363,8 +363,8 @@ gap_open() {
 	on a holdfast package remove -y ring
 }
 
-@test "the commands for Postfix in keeper.md work" {
-	on a sh -ec "$(sed -n '/^For Postfix name/,/daemon-reload/s/^    //p' "$BATS_TEST_DIRNAME/../../docs/keeper.md")"
+@test "the commands for Postfix in services.md work" {
+	on a sh -ec "$(sed -n '/^For Postfix name/,/daemon-reload/s/^    //p' "$BATS_TEST_DIRNAME/../../docs/guide/services.md")"
 	on a test -L /etc/systemd/system-generators/postfix-instance-generator
 }
 
