@@ -114,6 +114,12 @@ void parts_learn(const struct keeper *keeper, const struct resource *unit);
 /* After a stop that has succeeded. */
 void parts_forget(const struct keeper *keeper, const struct resource *unit);
 
+/* ---- unit_script_io.c ---- */
+
+/* RC_CONFIG: a shell script in its ExecStart= starts processes outside the unit, and nothing else
+ * in the package would end them. */
+int unit_scripts_check(const struct keeper *keeper, const char *name, struct err *err);
+
 /* ---- unit_rules_io.c ---- */
 
 /* It only asks. RC_CONFIG: the unit is refused. */

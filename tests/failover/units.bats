@@ -184,6 +184,20 @@ teardown_file() {
 	validate 'systemd_unit '{stayer,other,npm,guest}
 }
 
+@test "S11: a unit is refused whose start script calls su or starts a container" {
+	local line
+	unit vendor Type=forking 'ExecStart=/bin/sh /srv/start now'
+	inside systemctl daemon-reload
+	for line in '	su - app -c daemon' 'cd /srv && docker run -d app'; do
+		printf '%s\n' '#!/bin/bash -e' "$line" | inside install -D /dev/stdin /srv/start
+		run -1 validate 'systemd_unit vendor'
+		[[ $output == *'/srv/start:2: vendor'*'could then run twice'* ]]
+	done
+	printf '%s\n' '#!/bin/sh' '# no su here' 'echo "su is not needed"' 'runuser -u app daemon' |
+		inside install /dev/stdin /srv/start
+	validate 'systemd_unit vendor'
+}
+
 @test "S11: a container is refused that would outlast a kill" {
 	local command
 	for command in '/usr/bin/podman run --cgroups=no-conmon -d app' '/bin/sh -c "nm-online --quiet && docker compose up"' \
