@@ -26,11 +26,15 @@ static int super_refuse(enum record_verdict verdict, const struct super_record *
 								     : "",
 			       RECORD_VERSION);
 	case RECORD_OLDER:
-		return err_set(err, RC_CONFIG,
-			       "stop Holdfast on all nodes; holdfast disk init --force prepares it "
-			       "anew",
-			       "%s: of format version %u, this program knows version %d", name,
-			       super->head.version, RECORD_VERSION);
+		return err_set(
+			err, RC_CONFIG,
+			super->head.version == 1
+				? "stop lockd on all nodes, then convert the disk with holdfast "
+				  "disk upgrade"
+				: "stop Holdfast on all nodes; holdfast disk init --force "
+				  "prepares it anew",
+			"%s: of format version %u, this program knows version %d", name,
+			super->head.version, RECORD_VERSION);
 	default:
 		return err_set(err, RC_CONFIG,
 			       "find out who wrote to it; holdfast disk init --force begins anew",

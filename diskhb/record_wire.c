@@ -89,10 +89,10 @@ static enum record_verdict judge(const uint8_t block[RECORD_BYTES], const struct
 		if (found.position != want->offset / RECORD_BYTES)
 			return RECORD_MISPLACED;
 	}
-	if (found.version > RECORD_VERSION || found.incompat & ~(uint32_t)RECORD_INCOMPAT_KNOWN)
-		return RECORD_NEWER;
 	if (found.version < RECORD_VERSION)
 		return RECORD_OLDER;
+	if (found.version > RECORD_VERSION || found.incompat & ~(uint32_t)RECORD_INCOMPAT_KNOWN)
+		return RECORD_NEWER;
 	if (want->cluster != 0 && found.cluster != want->cluster)
 		return RECORD_ALIEN;
 	if (found.magic != want->magic || found.node != want->node ||

@@ -21,6 +21,7 @@ int disk_lastwords_command(struct cli *cli);
 int disk_watch_command(struct cli *cli);
 int disk_test_command(struct cli *cli);
 int disk_rebind_command(struct cli *cli);
+int disk_upgrade_command(struct cli *cli);
 int disk_doctor_command(struct cli *cli);
 
 #endif

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/disk/format1_wire.h"
 #include "diskhb/slot_wire.h"
 #include "host/clock.h"
 
@@ -27,6 +28,9 @@ static int beats_read(struct session_disk *disk, const struct super_record *supe
 	if (!area)
 		return err_set(err, RC_INTERNAL, NULL, "no memory");
 	rc = session_io(disk, DISK_READ, 0, area, bytes, err);
+	if (rc == 0 && disk->is_format_1)
+		rc = format1_range_convert(area + SLOTS_AT, SLOTS_AT, bytes - SLOTS_AT, super,
+					   layout, disk_name(disk->disk), err);
 	for (uint16_t n = 1; rc == 0 && n <= layout->nodes_max; n++) {
 		const struct record_want want = { .node = n, .cluster = super->head.cluster };
 		struct heartbeat_record beat;

@@ -36,7 +36,10 @@ static int probe_super(struct disk_probe *probe, const uint8_t *bytes)
 		named(probe, probe->super.cluster_name, "a disk of a cluster");
 		return 1;
 	case RECORD_OLDER:
-		named(probe, "older", "a disk of Holdfast of an older format");
+		named(probe, "older",
+		      probe->super.head.version == 1
+			      ? "a lock disk of format 1, which holdfast disk upgrade converts"
+			      : "a disk of Holdfast of an older format");
 		return 1;
 	case RECORD_NEWER:
 		named(probe, "newer", "a disk of Holdfast of a newer format");

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cli/common/date.h"
+#include "cli/disk/format1_wire.h"
 #include "diskhb/area.h"
 #include "diskhb/key_io.h"
 #include "host/clock.h"
@@ -206,6 +207,11 @@ int session_area(struct disk_session *session, size_t d, const char *url, int re
 	rc = session_io(disk, DISK_READ, 0, block, SUPER_BYTES, err);
 	if (rc)
 		return rc;
+	disk->is_format_1 = session->takes_format_1 && format1_super_convert(block);
+	if (disk->is_format_1 && super_in(block, &super, &layout) == RECORD_OK && size < layout.end)
+		return err_set(err, RC_CONFIG, "enlarge the disk",
+			       "%s: has %" PRIu64 " bytes, and format %d needs %" PRIu64, name,
+			       size, RECORD_VERSION, layout.end);
 	if (facts->kind == DISK_FILE && strncmp(facts->id, "file.", 5) == 0 &&
 	    super_in(block, &super, &layout) == RECORD_OK &&
 	    layout.sector_bytes != facts->sector_bytes) {
@@ -239,9 +245,17 @@ static void order_by_index(struct disk_session *session)
 int session_open_areas(struct disk_session *session, const struct cli *cli, int read_only,
 		       int partial, struct err *err)
 {
+	int rc = session_open(session, cli, read_only, 0, err);
+
+	return rc ? rc : session_areas(session, cli, read_only, partial, err);
+}
+
+int session_areas(struct disk_session *session, const struct cli *cli, int read_only, int partial,
+		  struct err *err)
+{
 	const struct hb_area *areas[DISKS_MAX];
 	const char *names[DISKS_MAX];
-	int rc = session_open(session, cli, read_only, 0, err);
+	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < session->count; i++) {
 		rc = session_area(session, i, cli->args[i], read_only, err);

@@ -24,7 +24,8 @@ struct session_disk {
 	struct disk_session *session;
 	struct disk *disk;
 	struct hb_area area;
-	unsigned rank; /* in `ordered` */
+	unsigned rank;	  /* in `ordered` */
+	bool is_format_1; /* `area` then describes the disk as it will be after the upgrade */
 	/* session_io() */
 	int waiting, rc;
 	int64_t took_ns; /* the device, with the last request that it got */
@@ -42,6 +43,7 @@ struct disk_session {
 	struct words words;			 /* of that heartbeat */
 	int takes_copies; /* after session_open(): superblocks may be those of other devices */
 	int needs_no_key; /* after session_open(): only superblocks are read */
+	bool takes_format_1; /* after session_open(): disks may be of format 1 */
 	mono_t reinstated_at;
 };
 
@@ -53,6 +55,10 @@ int session_open(struct disk_session *session, const struct cli *cli, int read_o
  * their indexes (ordered[]). With `partial` some disks of the cluster may be missing. */
 int session_open_areas(struct disk_session *session, const struct cli *cli, int read_only,
 		       int partial, struct err *err);
+
+/* The second half of session_open_areas(), for callers that set flags after session_open(). */
+int session_areas(struct disk_session *session, const struct cli *cli, int read_only, int partial,
+		  struct err *err);
 
 /* Read the superblock of disk d into its area, and judge it. A plain file is opened anew when its
  * superblock says that its sectors are others; if that fails, its disk is NULL afterwards. */
