@@ -403,7 +403,7 @@ LONG_SUITES := $(patsubst %,tests/%.bats,failover/by_hand cluster/commands clust
 	failover/disks failover/revoke failover/disk_names failover/late_writes cluster/daemon watchdog/locks \
 	failover/detach cluster/returns)
 SUITES := $(LONG_SUITES) $(filter-out $(LONG_SUITES), \
-	$(wildcard $(patsubst %,tests/%/*.bats,cluster failover watchdog lockd fence-agents cli model)))
+	$(wildcard $(patsubst %,tests/%/*.bats,cluster failover watchdog lockd fence-agents cli stored model)))
 # With sanitizers: daemons, and who reads what others send. The rest runs the same code, or none in C.
 SAN_SUITES := $(patsubst %,tests/%.bats,lockd/lockd lockd/named lockd/claim watchdog/watchdogd \
 	fence-agents/ipmi fence-agents/pdu_faults fence-agents/sdk)

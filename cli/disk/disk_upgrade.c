@@ -97,6 +97,11 @@ static int disk_convert(struct session_disk *disk, struct err *err)
 		return rc;
 	format1_super_mark(chunk);
 	rc = write_and_verify(disk, 0, SUPER_BYTES, err);
+	/* A lockd of format 1 could reserve the lock disk, and a crashed one has left it so. */
+	if (rc == RC_PRIVILEGE)
+		snprintf(err->next, sizeof err->next, "%s",
+			 "remove the reservation of the old lockd: holdfast pr clear --register "
+			 "--key 0x1 --for-real URL");
 	if (rc == 0)
 		rc = records_convert(disk, true, err);
 	if (rc)

@@ -55,7 +55,8 @@ nodes_restore() {
 	eventually on b pgrep -fx '/bin/sleep 1d'
 	on a holdfast lock list --json | has_records sample/expected/locks
 	on a holdfast fence history --json | has_records sample/expected/history
-	jq -c 'select(.kind == "line" and .source == "events") | {event, epoch, nodes, text}' \
+	# Lines about channels are not stored text: explain composes them from several events.
+	jq -c 'select(.source == "events" and .event != "channel") | {event, epoch, nodes, text}' \
 		sample/expected/explain >events
 	on a holdfast explain --json --since 2020-01-01 | has_records events
 }

@@ -9,6 +9,8 @@ bats_require_minimum_version 1.5.0
 
 # shellcheck source=tests/lockd/lockd.bash
 source "$BATS_TEST_DIRNAME/../lockd/lockd.bash"
+# shellcheck source=tests/tgt.bash
+source "$BATS_TEST_DIRNAME/../tgt.bash"
 
 setup() {
 	lockd_setup
@@ -17,7 +19,10 @@ setup() {
 	export HOLDFAST_LOCKD_SOCKET=$dir/a.sock
 }
 
-teardown() { lockd_teardown; }
+teardown() {
+	lockd_teardown
+	tgt_end
+}
 
 # edit FILE OFFSET FIELD WIDTH VALUE: change a field of the record at OFFSET, with its checksum
 edit() { "$BATS_TEST_DIRNAME/edit_record.py" "$@"; }
@@ -107,6 +112,17 @@ same_locks() {
 	run -2 holdfast disk upgrade disk1 disk2
 	[[ $output == *'disk2: node 3 of cluster "alpha" is writing heartbeats'* ]]
 	cmp before disk1
+}
+
+@test "the reservation of a crashed lockd is named, with the command that removes it" {
+	all_stopped disk1
+	tgt_start old iqn.2026-12.test.holdfast:old disk1
+	holdfast pr reserve --register --key 0xabc "$tgt_url/1"
+	run -1 holdfast disk upgrade "$tgt_url/1"
+	[[ $output == *'holdfast pr clear --register --key 0x1 --for-real URL' ]]
+	holdfast pr clear --register --key 0x1 --for-real --yes "$tgt_url/1"
+	holdfast disk upgrade "$tgt_url/1"
+	holdfast disk lastwords --json "$tgt_url/1" | diff expected/lastwords -
 }
 
 @test "what does not fit format 4 is refused before any write, with the limit" {
