@@ -32,7 +32,7 @@
  *     rests a second after each look. So they are cut short by both.
  *
  * Step 2 has a premise: no other address of that machine changes during the last second. That would make the kernel
- * look, and rest. So the next owner also asks the LAN, and waits while the old one answers (docs/addresses.md).
+ * look, and rest. So the next owner also asks the LAN, and waits while the old one answers (docs/internals/takeover.md).
  * A system call that takes longer is made good by the next step, so clusterd must outlive it by a tenth of a second.
  *
  * The survivor of two keeps its addresses until t - H + A, by the first claim. That is H after its claim has begun.

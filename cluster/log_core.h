@@ -2,7 +2,7 @@
  *
  * log_core.h - keeps one log on all replicas of a view (vertical Paxos: a primary and its backups).
  *
- * Caller: the dispatcher. No clock, no I/O, no allocation. Rules are those of docs/views.md.
+ * Caller: the dispatcher. No clock, no I/O, no allocation. Rules are those of docs/internals/views.md.
  *
  * The coordinator orders the entries. It sends its log in chunks to every node that it hears, in each
  * view from the beginning. So newcomers, lagging members and a new coordinator need nothing special.

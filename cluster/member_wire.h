@@ -2,7 +2,7 @@
  *
  * member_wire.h - a member's file: its store and its log, under one checksum.
  *
- * Caller: the dispatcher. The bytes are in docs/format-cluster.md. The file is replaced whole. So
+ * Caller: the dispatcher. The bytes are in docs/internals/format-cluster.md. The file is replaced whole. So
  * store and log are old together, new together, or lost together.
  *
  * Pure: no I/O, no clock, no allocation.

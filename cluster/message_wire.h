@@ -2,7 +2,7 @@
  *
  * message_wire.h - the one message that nodes send each other.
  *
- * Callers: the dispatcher and the cores of cluster/. The bytes are in docs/format-cluster.md. The
+ * Callers: the dispatcher and the cores of cluster/. The bytes are in docs/internals/format-cluster.md. The
  * channel authenticates a message and names its sender; nothing here does.
  *
  * Every message is a heartbeat: it carries the sender's whole report. It also carries whatever the

@@ -2,7 +2,7 @@
  *
  * view_core.h - decides which view to propose, when, and whether this node may go on (rules S2-S4).
  *
- * Caller: the dispatcher. No clock, no I/O, no allocation. docs/views.md tells the whole story.
+ * Caller: the dispatcher. No clock, no I/O, no allocation. docs/internals/views.md tells the whole story.
  *
  * The core compares the view with the newest report of every node. Where they differ it works out
  * the view that should follow (view_core_plan.c), and has Disk Paxos claim it. A poor proposal may

@@ -139,7 +139,7 @@
  * base/timing_peer.h).
  * Step 3 fails if the peer's slot is put back too, or if it has first seen N after its last write. The peer's next write
  * mends both. So every round looks at the acks, and a node ends when they name a later incarnation than its own. That
- * also ends a process that was restored with its memory. docs/format-disk.md lists what is left.
+ * also ends a process that was restored with its memory. docs/internals/format-disk.md lists what is left.
  *
  * ---- Pills ----
  *

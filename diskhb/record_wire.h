@@ -3,7 +3,7 @@
  * record_wire.h - what every record on a shared disk has in common: 512 bytes, header, keyed hash, checksum.
  *
  * Callers: the codecs of the records (super_wire, slot_wire, paxos_wire). The bytes are described
- * in docs/format-disk.md; a test holds the two together.
+ * in docs/internals/format-disk.md; a test holds the two together.
  *
  * A record is 512 bytes, because every disk writes that much whole or not at all. A torn request may leave
  * some of its records old and others new. So each record can be understood alone.

@@ -75,7 +75,7 @@ enum slot_ack_result {
  *  1. Declare it here. Older nodes write zero there, so 0 must mean "not told".
  *  2. Put it behind the last one in heartbeat_in() and heartbeat_out().
  *  3. Set it in hb_core's slot.beat. Other nodes find it in hb_peer.last.
- *  4. List it in docs/format-disk.md and tests/diskhb/test_disk_format.c. */
+ *  4. List it in docs/internals/format-disk.md and tests/diskhb/test_disk_format.c. */
 struct heartbeat_record {
 	struct record_head head;
 	uint8_t machine[MACHINE_ID_BYTES];

@@ -22,7 +22,7 @@
  *  2. q told p's mark of e. So q had no other mark of e before, by rule 1, and had not been granted e.
  *  3. If q decides e for itself afterwards, it finds a conflict or a later epoch, and is not granted e.
  *
- * docs/format-disk.md says what remains undetected.
+ * docs/internals/format-disk.md says what remains undetected.
  *
  * Ownership: all memory is the caller's.
  */

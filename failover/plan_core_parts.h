@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * plan_core_parts.h - what the files of the planner share. docs/placement.md has the rules.
+ * plan_core_parts.h - what the files of the planner share. docs/internals/placement.md has the rules.
  *
  *	plan_core_facts.c	reads the world into sets of nodes
  *	plan_core_unrest.c	notices packages that chase each other

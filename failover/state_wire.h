@@ -34,7 +34,7 @@ static inline int copy_is_steady(enum copy_state state)
 	return state == COPY_RUNNING || state == COPY_PROMOTED;
 }
 
-/* The rows of the failure matrix (docs/packages.md). */
+/* The rows of the failure matrix (docs/guide/serviceguard.md). */
 enum failure {
 	FAILURE_NONE,
 	FAILURE_SERVICE,    /* a resource that had started, after its restarts */

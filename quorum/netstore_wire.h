@@ -2,7 +2,7 @@
  *
  * netstore_wire.h - a store that is reached over a network: its blocks, requests and answers, and its rules.
  *
- * Callers: arbiterd, holdfast-etcd, and their client in cluster/stores. docs/format-arbiter.md has the bytes.
+ * Callers: arbiterd, holdfast-etcd, and their client in cluster/stores. docs/internals/format-arbiter.md has the bytes.
  *
  * A block is the record that a lock disk would hold, sealed with a key that the store does not have. So a
  * store can order the blocks of a node, and cannot make up a view.

@@ -4,7 +4,7 @@
  *
  * Callers: paxos_core, paxos_io, lockd's locks, `holdfast disk show`. The cluster lock and each named
  * lock is one sequence of decisions, in which every node has one block. The bytes are described in
- * docs/format-disk.md.
+ * docs/internals/format-disk.md.
  *
  * A block is one record, so it is written whole or not at all. A node begins the next epoch in the same
  * write that tells the last decision, and no torn write can keep one and lose the other.

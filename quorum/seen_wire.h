@@ -2,7 +2,7 @@
  *
  * seen_wire.h - what a node has seen of network stores, by which it knows one that was restored from a backup.
  *
- * Caller: cluster/stores. docs/format-arbiter.md has the file.
+ * Caller: cluster/stores. docs/internals/format-arbiter.md has the file.
  *
  * Reads of these stores are never stale. So a store whose revision or block has gone back has forgotten a
  * write. It stays refused, also when it has caught up, until it is made anew and has another identity.

@@ -148,7 +148,7 @@ int view_settings_ok(const struct view_settings *settings);
 
 int view_settings_same(const struct view_settings *a, const struct view_settings *b);
 
-/* The layout is in docs/format-cluster.md. view_in() returns 0, or RC_PROTOCOL for bytes that are no
+/* The layout is in docs/internals/format-cluster.md. view_in() returns 0, or RC_PROTOCOL for bytes that are no
  * view; view_out() takes only what view_in() would accept. */
 int view_in(struct bytes_in *in, struct view *view);
 void view_out(struct bytes_out *out, const struct view *view);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * health.h - what follows from lockd's answer to "status" (docs/lockd-protocol.md).
+ * health.h - what follows from lockd's answer to "status" (docs/internals/lockd-protocol.md).
  *
  * Callers: `holdfast lock status` and `holdfast status`, which must agree.
  */

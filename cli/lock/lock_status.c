@@ -3,7 +3,7 @@
  * lock_status.c - `holdfast lock status`: what this node's lockd says of itself, its disks, the other
  * nodes.
  *
- * Callers: cmd_lock.c. All of it is one answer of lockd (docs/lockd-protocol.md, "status"), which the
+ * Callers: cmd_lock.c. All of it is one answer of lockd (docs/internals/lockd-protocol.md, "status"), which the
  * JSON output hands on as it is.
  */
 #include <inttypes.h>

@@ -3,7 +3,7 @@
  * named.h - the named locks as lockd knows them: read them, choose some, put them in words.
  *
  * Callers: `holdfast lock list`, `show`, `break`, and `holdfast status`. A lock is an object of lockd's
- * answer to "locks" (docs/lockd-protocol.md).
+ * answer to "locks" (docs/internals/lockd-protocol.md).
  */
 #ifndef HOLDFAST_CLI_NAMED_H
 #define HOLDFAST_CLI_NAMED_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * packages.h - asks packaged how things stand (docs/packaged-protocol.md).
+ * packages.h - asks packaged how things stand (docs/internals/packaged-protocol.md).
  *
  * Callers: every command that shows packages. Objects that are handed in are taken, those handed out are the caller's.
  */

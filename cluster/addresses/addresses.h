@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * addresses.h - the parts of clusterd that keep floating addresses in the kernel; see docs/addresses.md.
+ * addresses.h - the parts of clusterd that keep floating addresses in the kernel; see docs/internals/takeover.md.
  *
  * Callers: the files of this folder.
  *

@@ -2,7 +2,7 @@
  *
  * packet_wire.h - the sealed packet that every channel carries.
  *
- * Callers: packet_io.c, session_core.c. docs/format-cluster.md has the bytes.
+ * Callers: packet_io.c, session_core.c. docs/internals/format-cluster.md has the bytes.
  *
  * The cipher is XChaCha20-Poly1305. Its key is derived from a key of the ring for one session, which is
  * one run of one clusterd. The seal covers cluster, sender, receiver, channel and the sender's address, so a
@@ -36,7 +36,7 @@ enum packet_kind {
 	PACKET_KINDS,
 };
 
-/* What became of a packet. docs/channels.md explains each. */
+/* What became of a packet. docs/internals/channels.md explains each. */
 enum packet_fate {
 	PACKET_ACCEPTED,
 	PACKET_MALFORMED,

@@ -2,7 +2,7 @@
  *
  * clusterd_client_io.h - how to reach clusterd with host/rpc/rpc_client.h.
  *
- * Callers: `holdfast`, the cm commands, and clusterd itself. The protocol is docs/clusterd-protocol.md.
+ * Callers: `holdfast`, the cm commands, and clusterd itself. The protocol is docs/internals/clusterd-protocol.md.
  */
 #ifndef HOLDFAST_CLUSTERD_CLIENT_IO_H
 #define HOLDFAST_CLUSTERD_CLIENT_IO_H

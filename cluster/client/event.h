@@ -2,7 +2,7 @@
  *
  * event.h - events of a cluster as they are kept: in a node's file, and in entries of the log.
  *
- * Callers: clusterd, `holdfast explain`. docs/events.md has the formats.
+ * Callers: clusterd, `holdfast explain`. docs/internals/events.md has the formats.
  *
  * A stamp names a moment on one machine: `boot`, `boot_us` since then, and the wall clock's `time_ms`. Two events
  * are the same if `from`, `boot` and `boot_us` are. What is read may be hostile.

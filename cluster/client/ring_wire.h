@@ -3,7 +3,7 @@
  * ring_wire.h - the key ring: the one or two keys that protect what nodes send each other.
  *
  * Callers: the channels and the remote commands of clusterd; the command that founds a cluster.
- * docs/format-cluster.md has the file.
+ * docs/internals/format-cluster.md has the file.
  *
  * A node sends with its first key, and accepts both. Nobody uses a key as it is: ring_derive() makes one
  * for each purpose.

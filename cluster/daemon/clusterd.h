@@ -26,7 +26,7 @@ struct clusterd;
 
 /* ---- parts ---- */
 
-/* One op of docs/clusterd-protocol.md. */
+/* One op of docs/internals/clusterd-protocol.md. */
 struct clusterd_op {
 	const char *name; /* NULL ends a table */
 	void (*run)(struct clusterd *daemon, struct rpc_call *call);
@@ -282,7 +282,7 @@ const char *config_weakening(const struct cluster_conf *now, const struct cluste
 /* ---- clients (server_io.c) ---- */
 
 /* Tell of an event: the journal, subscribers, and the parts. `kind` and `fields` (taken; may be NULL) are those of
- * docs/clusterd-protocol.md. The text is a sentence for a human. A hook may call this. */
+ * docs/internals/clusterd-protocol.md. The text is a sentence for a human. A hook may call this. */
 void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weight weight,
 		    json_t *fields, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 

@@ -2,7 +2,7 @@
  *
  * operator_io.c - what an operator asks of a node: run, halt, create, override, confirm, pause.
  *
- * The ops are those of docs/clusterd-protocol.md, "Starting and halting". Each leaves an event that says who asked.
+ * The ops are those of docs/internals/clusterd-protocol.md, "Starting and halting". Each leaves an event that says who asked.
  */
 #include "base/timing_cluster.h"
 #include "cluster/daemon/memory_io.h"

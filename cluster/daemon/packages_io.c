@@ -2,7 +2,7 @@
  *
  * packages_io.c - the part of clusterd that stands before packaged: it passes requests in, and events out.
  *
- * Caller: the list of parts. So roles, remote commands and the history exist once. The ops are in docs/packaged-protocol.md.
+ * Caller: the list of parts. So roles, remote commands and the history exist once. The ops are in docs/internals/packaged-protocol.md.
  */
 #include <stdlib.h>
 

@@ -157,7 +157,7 @@ static int preview_check(const struct rpc_call *call, struct err *err)
 	    strcmp(call->op, "apply") == 0 || strncmp(call->op, "package", 7) == 0 ||
 	    strncmp(call->op, "value", 5) == 0)
 		return 0;
-	return err_set(err, RC_UNSUPPORTED, "see docs/clusterd-protocol.md",
+	return err_set(err, RC_UNSUPPORTED, "see docs/internals/clusterd-protocol.md",
 		       "request: \"%s\" has no preview", call->op);
 }
 
@@ -167,7 +167,7 @@ static void call_run(struct rpc_call *call)
 	struct err err;
 
 	if (!op)
-		err_set(&err, RC_UNSUPPORTED, "see docs/clusterd-protocol.md",
+		err_set(&err, RC_UNSUPPORTED, "see docs/internals/clusterd-protocol.md",
 			"request: this clusterd knows no op \"%s\"", call->op);
 	if (!op || flags_check((json_t *)call->request, &err) || preview_check(call, &err))
 		rpc_call_fail(call, &err);

@@ -2,7 +2,7 @@
  *
  * events.h - where the events of clusterd go: its file, the log, the admin's program, the journal.
  *
- * Callers: clusterd, and the files of this folder. docs/events.md has the whole.
+ * Callers: clusterd, and the files of this folder. docs/internals/events.md has the whole.
  *
  * Nothing here is needed for safety, so nothing here may cost the loop time. Every queue is bounded, and drops
  * what does not fit. Failures go to the daemon's log and never become events, which would fail in turn.

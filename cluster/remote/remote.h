@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * remote.h - who may ask an op of clusterd, and on which node it runs (docs/clusterd-protocol.md).
+ * remote.h - who may ask an op of clusterd, and on which node it runs (docs/internals/clusterd-protocol.md).
  *
  * Callers: server_io.c, and the files of this folder.
  *

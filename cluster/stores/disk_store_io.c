@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * disk_store_io.c - the part of clusterd that makes each lock disk an arbiter, through lockd
- * (docs/lockd-protocol.md, "Stores").
+ * (docs/internals/lockd-protocol.md, "Stores").
  *
  * Caller: the list of parts. lockd keeps the contract of quorum/arbiter_core.h. It serves only the disks of the file
  * that is in force, so a former lock disk is abandoned.

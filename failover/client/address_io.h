@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * address_io.h - start, check and stop a floating address on this machine; see docs/addresses.md.
+ * address_io.h - start, check and stop a floating address on this machine; see docs/internals/takeover.md.
  *
  * Callers: the keeper's address driver, and cmmodnet. Each call may wait, and may be repeated.
  * To wait for the proof that the former owner has ended is the caller's part (S5).

@@ -34,7 +34,7 @@ static struct {
 
 [[noreturn]] static void refuse(void)
 {
-	fail(EXIT_USAGE, "it serves only what agents commonly ask; see docs/keeper.md");
+	fail(EXIT_USAGE, "it serves only what agents commonly ask; see docs/internals/keeper.md");
 }
 
 /* Tell the keeper, which then blames neither the agent nor the node. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * change_io.c - what an admin's request makes of a package's flags; see packaged.h and docs/packaged-protocol.md.
+ * change_io.c - what an admin's request makes of a package's flags; see packaged.h and docs/internals/packaged-protocol.md.
  *
  * A request only sets flags. It is tried on the planner first, and refused with the planner's reason if it would come to
  * nothing. Each may be worked out again after a write whose outcome is not known.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * list_io.c - the ops that tell where packages run, and how; see packaged.h and docs/packaged-protocol.md.
+ * list_io.c - the ops that tell where packages run, and how; see packaged.h and docs/internals/packaged-protocol.md.
  */
 #include <glob.h>
 #include <sys/param.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * look_io.c - the ops that leave the log as it is; see packaged.h and docs/packaged-protocol.md.
+ * look_io.c - the ops that leave the log as it is; see packaged.h and docs/internals/packaged-protocol.md.
  */
 #include "base/text.h"
 #include "failover/daemon/packaged.h"

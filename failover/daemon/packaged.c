@@ -113,7 +113,7 @@ static int op_run(struct rpc_call *call, struct err *err)
 	for (const struct look_op *op = look_ops; op->name; op++)
 		if (strcmp(op->name, call->op) == 0)
 			return look_run(call, op, err);
-	return err_set(err, RC_UNSUPPORTED, "see docs/packaged-protocol.md",
+	return err_set(err, RC_UNSUPPORTED, "see docs/internals/packaged-protocol.md",
 		       "request: this packaged knows no op \"%s\"", call->op);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lapse_io.c - notices that a floating address was missing during a call; see docs/addresses.md. Caller: loop_io.c.
+ * lapse_io.c - notices that a floating address was missing during a call; see docs/internals/takeover.md. Caller: loop_io.c.
  *
  * The kernel tells when it got each address. So a lapse shows even after the address is back, and without clusterd.
  */

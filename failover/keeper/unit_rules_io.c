@@ -168,12 +168,11 @@ static int commands_refuse(const char *name, struct err *err)
 				       "outlast a kill",
 				       name, leaver);
 		if (program_starts_container(command, 1))
-			return err_set(
-				err, RC_CONFIG,
-				"keeper.md has the safe forms, under \"Containers and guests\"",
-				"the container of %.100s would outlast a kill, and could "
-				"then run twice",
-				name);
+			return err_set(err, RC_CONFIG,
+				       "see \"Containers and guests\" in the guide's services.md",
+				       "the container of %.100s would outlast a kill, and could "
+				       "then run twice",
+				       name);
 	}
 	return 0;
 }
@@ -307,7 +306,8 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 	if (strstr(shown, "\nUnitFileState=enabled-runtime\n"))
 		return err_set(
 			err, RC_CONFIG,
-			"run systemctl disable --runtime, or tell its generator; keeper.md has the "
+			"run systemctl disable --runtime, or tell its generator; services.md has "
+			"the "
 			"way for PostgreSQL and Postfix",
 			"it is enabled in /run, so systemd would start it without the cluster");
 	if (is_enabled(shown))

@@ -5,7 +5,7 @@
  * Callers: fencer_io.c, the unit tests, the fuzzer. Nothing here waits, and nothing is believed beyond
  * what is there (rule S1).
  *
- * An agent made with the SDK ends its stdout with the JSON object of docs/agent-result.md. The object
+ * An agent made with the SDK ends its stdout with the JSON object of docs/vendors/agent-result.md. The object
  * must agree with the exit status and with what was asked; else the answer is RC_PROTOCOL.
  *
  * Any other program is judged by its exit status, as the fence agent API defines it, and its stderr is

@@ -6,7 +6,7 @@
  * is its shell: it runs agents as children, feeds their results back, writes history and reports.
  *
  * What counts as proof (rule S1). Every agent is asked for `json=1`. One that answers with the
- * object of docs/agent-result.md reports its own read-back. The exit status of any other agent is
+ * object of docs/vendors/agent-result.md reports its own read-back. The exit status of any other agent is
  * not enough. Its `status` must agree after `off` or `on`, and its list must contain the plugs. An
  * agent that cannot list needs FENCE_UNLISTED yes, and its "already off" needs FENCE_TRUST_OFF yes.
  *

@@ -418,7 +418,8 @@ const struct check device_checks[] = {
 	  CONFORM_SHOULD, NEED_STATE | NEED_IP | NEED_PORT, NULL, ends_at_sigterm },
 	{ "probe", "holdfast", "probe works and changes nothing", CONFORM_HOLDFAST,
 	  NEED_STATE | NEED_READ | NEED_NATIVE, "probe", native_probe },
-	{ "json", "holdfast", "json=1 gives the result of docs/agent-result.md for every action",
+	{ "json", "holdfast",
+	  "json=1 gives the result of docs/vendors/agent-result.md for every action",
 	  CONFORM_HOLDFAST, NEED_STATE | NEED_NATIVE, NULL, native_json },
 	{ .id = NULL },
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * conform_json.c - see conform_json.h. The table below is docs/agent-result.md, member by member.
+ * conform_json.c - see conform_json.h. The table below is docs/vendors/agent-result.md, member by member.
  */
 #include "fence-agents/kit/conform_json.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * conform_json.h - is an agent's JSON result one of docs/agent-result.md, and does it agree with the
+ * conform_json.h - is an agent's JSON result one of docs/vendors/agent-result.md, and does it agree with the
  * exit status?
  *
  * Callers: the conformance kit and its unit test.

@@ -2,7 +2,7 @@
  *
  * fence_pill.c - fences a node through the shared disks: it is asked to reset itself, and its own
  * watchdog resets it if it does not obey. lockd of this node delivers the message, the reset pill
- * (docs/lockd-protocol.md).
+ * (docs/internals/lockd-protocol.md).
  *
  * What counts as off (S1, S5). A delivered pill was read back from a majority of the disks; that proves
  * nothing yet. Each of these is a proof. Times count from a moment of this machine:

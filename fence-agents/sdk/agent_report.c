@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * agent_report.c - errors, warnings and results, as text or JSON (docs/agent-result.md).
+ * agent_report.c - errors, warnings and results, as text or JSON (docs/vendors/agent-result.md).
  *
  * One error line per run, on stderr, whatever the output form: "name: object: cause; next".
  * Results go to stdout: the words of the fence agent API, or one JSON object.

@@ -2,7 +2,7 @@
  *
  * rpc_client.h - talk to a daemon, one request at a time, each with a deadline.
  *
- * Callers: `holdfast` and agents. The lines are those of docs/lockd-protocol.md, "Lines".
+ * Callers: `holdfast` and agents. The lines are those of docs/internals/lockd-protocol.md, "Lines".
  * Ownership: rpc_client_open() makes the handle, rpc_client_close() frees it; objects that are
  * handed out are new references of the caller, those handed in are taken.
  */

@@ -14,7 +14,7 @@
 
 #include "base/err.h"
 
-#define RPC_SEE "see the daemon's protocol in docs/"
+#define RPC_SEE "see the daemon's protocol in docs/internals/"
 /* Behind the path of a socket: the one for unprivileged users, if the daemon serves them. */
 #define RPC_USERS_SUFFIX ".users"
 

@@ -2,7 +2,7 @@
  *
  * rpc_server.h - the local socket of a daemon: clients, their requests, events.
  *
- * Callers: lockd, clusterd. The lines are those of docs/lockd-protocol.md, "Lines".
+ * Callers: lockd, clusterd. The lines are those of docs/internals/lockd-protocol.md, "Lines".
  *
  * A client costs a bounded amount of memory and delays nobody, whatever it sends and however slowly
  * it reads. Everything happens on the thread of the loop.

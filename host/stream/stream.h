@@ -2,7 +2,7 @@
  *
  * stream.h - messages over TCP between two who share a key: secret, whole, in order, and never replayed.
  *
- * Callers: remote commands of clusterd, arbiterd and its clients, invitations. docs/format-stream.md has the bytes.
+ * Callers: remote commands of clusterd, arbiterd and its clients, invitations. docs/internals/format-stream.md has the bytes.
  * The key must be random: whoever listens in can test guesses of it.
  *
  * All happens on the thread of a loop. Handlers are called from the loop, never from inside a function below.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * stream_wire.h - the three greetings that open a secure stream (docs/format-stream.md).
+ * stream_wire.h - the three greetings that open a secure stream (docs/internals/format-stream.md).
  *
  * Callers: the files of host/stream. The input is hostile.
  *

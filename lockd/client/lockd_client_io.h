@@ -2,7 +2,7 @@
  *
  * lockd_client_io.h - how to reach lockd with host/rpc/rpc_client.h.
  *
- * Callers: `holdfast`, clusterd, fence_pill, fence_lun. The protocol is docs/lockd-protocol.md.
+ * Callers: `holdfast`, clusterd, fence_pill, fence_lun. The protocol is docs/internals/lockd-protocol.md.
  */
 #ifndef HOLDFAST_LOCKD_CLIENT_IO_H
 #define HOLDFAST_LOCKD_CLIENT_IO_H

@@ -39,7 +39,7 @@ struct lockd;
 
 /* ---- clients ---- */
 
-/* One op of the protocol (docs/lockd-protocol.md). run() answers now or later by exactly one of
+/* One op of the protocol (docs/internals/lockd-protocol.md). run() answers now or later by exactly one of
  * rpc_call_ok() and rpc_call_fail(). */
 struct lockd_op {
 	const char *name; /* NULL ends a table */

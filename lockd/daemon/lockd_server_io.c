@@ -39,7 +39,7 @@ static void call_run(struct rpc_call *call)
 	struct err err;
 
 	if (!op) {
-		err_set(&err, RC_UNSUPPORTED, "see docs/lockd-protocol.md",
+		err_set(&err, RC_UNSUPPORTED, "see docs/internals/lockd-protocol.md",
 			"request: this lockd knows no op \"%s\"", call->op);
 		rpc_call_fail(call, &err);
 	} else if (op->needs_active && !lockd->is_active) {

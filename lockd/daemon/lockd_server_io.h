@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lockd_server_io.h - the socket of lockd: clients, their requests, events (docs/lockd-protocol.md).
+ * lockd_server_io.h - the socket of lockd: clients, their requests, events (docs/internals/lockd-protocol.md).
  *
  * Callers: lockd.c; parts answer by the calls of lockd.h.
  *

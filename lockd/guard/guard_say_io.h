@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * guard_say_io.h - the state of a guard for clients and logs; docs/lockd-protocol.md has the members.
+ * guard_say_io.h - the state of a guard for clients and logs; docs/internals/lockd-protocol.md has the members.
  *
  * Callers: the files of lockd/locks. JSON values are new references.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lock_keep_io.c - the op `keep`: the lock of a package; see lock_io.h and docs/lockd-protocol.md.
+ * lock_keep_io.c - the op `keep`: the lock of a package; see lock_io.h and docs/internals/lockd-protocol.md.
  *
  * Such a lock belongs to a control group, and outlasts its client. A request tells a state and no change, so it may be
  * repeated after either side was killed. The lease ends the group as it ends any command, but only the keeper ends the term.
@@ -131,7 +131,7 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 			       "lockd: serves no packages");
 	if (!keeps && !member_is(request, "wish", "release") &&
 	    !member_is(request, "wish", "revoke"))
-		return err_set(err, RC_CONFIG, "see docs/lockd-protocol.md",
+		return err_set(err, RC_CONFIG, "see docs/internals/lockd-protocol.md",
 			       "request: \"wish\" is not known");
 	/* S11: also when the lock is over, for the keeper may know of more than its group. S1: a disk may not have answered yet. */
 	if (member_is(request, "wish", "revoke") && !lock_guard_protects(link))

@@ -518,7 +518,7 @@ static int group_know(struct lock_run *run, struct err *err)
 		rc = run->held = group_hold(run->group);
 	if (rc >= 0)
 		return 0;
-	return err_set(err, RC_CONFIG, "see docs/lockd-protocol.md",
+	return err_set(err, RC_CONFIG, "see docs/internals/lockd-protocol.md",
 		       rc == -EWOULDBLOCK ? "request: \"group\" is another lock's"
 					  : "request: \"group\" is no control group of a lock");
 }

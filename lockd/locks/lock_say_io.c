@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * lock_say_io.c - what the clients of named locks are told; see lock_io.h and
- * docs/lockd-protocol.md.
+ * docs/internals/lockd-protocol.md.
  */
 #include <inttypes.h>
 #include <stdio.h>

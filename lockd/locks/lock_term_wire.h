@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lock_term_wire.h - a term of a named lock: the value that Disk Paxos decides (docs/format-disk.md).
+ * lock_term_wire.h - a term of a named lock: the value that Disk Paxos decides (docs/internals/format-disk.md).
  *
  * Callers: lock_core, which decides what a term says, and lock_slot_io.c, which reads and writes it.
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * admin_io.c - the ops of arbiterd's local socket: add, remove, list (docs/format-arbiter.md).
+ * admin_io.c - the ops of arbiterd's local socket: add, remove, list (docs/internals/format-arbiter.md).
  */
 #include <inttypes.h>
 #include <sodium.h>

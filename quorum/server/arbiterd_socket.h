@@ -2,7 +2,7 @@
  *
  * arbiterd_socket.h - where arbiterd takes the commands of its admin.
  *
- * Callers: arbiterd, `holdfast arbiter`. docs/format-arbiter.md has the ops.
+ * Callers: arbiterd, `holdfast arbiter`. docs/internals/format-arbiter.md has the ops.
  */
 #ifndef HOLDFAST_ARBITERD_SOCKET_H
 #define HOLDFAST_ARBITERD_SOCKET_H

@@ -36,7 +36,7 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	writes a
 }
 
-# views_area: its first byte and its length, by the superblock (docs/format-disk.md)
+# views_area: its first byte and its length, by the superblock (docs/internals/format-disk.md)
 views_area() {
 	python3 -Sc 'import struct, sys
 block = open(sys.argv[1], "rb").read(512)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  * LINK: cluster
  *
- * test_cluster_wire.c - the codecs, on bytes that were put together by docs/format-cluster.md.
+ * test_cluster_wire.c - the codecs, on bytes that were put together by docs/internals/format-cluster.md.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -172,7 +172,7 @@ static void every_bit_is_sealed(void **)
 				     PACKET_ACCEPTED);
 		data[bit / 8] ^= 1 << bit % 8;
 	}
-	/* docs/channels.md */
+	/* docs/internals/channels.md */
 	assert_true(PACKET_BYTES_MAX + 48 <= 1400);
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# agents.bats - agents of Debian's resource-agents, unchanged, under a keeper. docs/keeper.md has what each needs.
+# agents.bats - agents of Debian's resource-agents, unchanged, under a keeper. docs/internals/keeper.md has what each needs.
 #
 # The provider "twice" passes each call on to the real agent, and repeats start and stop. A cluster of one node keeps
 # their attributes. Together they are slow: AGENTS=all runs all twenty.

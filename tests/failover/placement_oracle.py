@@ -5,7 +5,7 @@ tests/failover/placement_oracle.py BUILD classic | COUNT [FIRST-SEED]
 
 placement.bats runs it. Each case is written twice: as a story for test_plan_core, and as a CIB for
 crm_simulate. Both answer with steps. In the classic cases these must be the same. In a generated one they may
-differ by a rule of docs/placement.md; verdict() has the test of each. A single generated case is shown whole.
+differ by a rule of docs/internals/placement.md; verdict() has the test of each. A single generated case is shown whole.
 """
 
 import collections

@@ -38,7 +38,7 @@ def gone_seconds(lease_ms, watchdog_ms):
 
 def unbind(disk):
     """Its superblock names the file on the host; in a guest the disk has no name of its own. What
-    `holdfast disk rebind` in a guest would make of that, by docs/format-disk.md."""
+    `holdfast disk rebind` in a guest would make of that, by docs/internals/format-disk.md."""
     record.poke(disk.path, 276, bytes(192), 0)
 
 

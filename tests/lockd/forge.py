@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# forge.py - what somebody writes who can write the disk and knows docs/format-disk.md, but has no key:
+# forge.py - what somebody writes who can write the disk and knows docs/internals/format-disk.md, but has no key:
 #
 #   forge.py DISK pill FROM TO    in the slot of node FROM a pill that resets node TO
 #   forge.py DISK alive NODE      a heartbeat of a node that is not there, again and again until it is ended

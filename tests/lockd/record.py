@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# record.py - change a record on a cluster's disk and make its checksum right again (docs/format-disk.md):
+# record.py - change a record on a cluster's disk and make its checksum right again (docs/internals/format-disk.md):
 # record.py DISK OFFSET HEX [RECORD]
 #
 # RECORD is where the record begins that the bytes at OFFSET belong to; without it no checksum is touched.

@@ -354,7 +354,7 @@ static void names(void **)
 	assert_int_equal(lock_name_slot("123456789", 1), 0);
 }
 
-/* By the table of docs/format-disk.md. */
+/* By the table of docs/internals/format-disk.md. */
 static const uint8_t golden[] = {
 	0x02, 0x01, 0x02, 0x00, 0x07, 0x00, 0x00, 0x00,	      /* version, kind, node, incarnation */
 	0x10, 0x27, 0x00, 0x00, 0xd0, 0x07, 0x00, 0x00,	      /* lease 10000, watchdog 2000 */

@@ -4,7 +4,7 @@
 # twin.py - what a machine writes that goes on from the same memory as node 1: twin.py DISK [other]
 #
 # Heartbeats of node 1 with its incarnation and nonce, by numbers that node 1 has not come to, until it is
-# ended (docs/format-disk.md). With "other" they have another nonce and boot: another machine has taken the slot.
+# ended (docs/internals/format-disk.md). With "other" they have another nonce and boot: another machine has taken the slot.
 import struct
 import sys
 import time

@@ -2,7 +2,7 @@
  *
  * views.pml - changes of view over weighted stores, with the log and the lease; for spin.
  *
- * views.bats runs it; docs/views.md has the rules. There is no time and no detector here. Any replica
+ * views.bats runs it; docs/internals/views.md has the rules. There is no time and no detector here. Any replica
  * may propose any successor at any moment, and any step may wait for ever. That covers partitions,
  * pauses, and arbiters that are out of reach.
  *

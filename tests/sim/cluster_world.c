@@ -186,7 +186,7 @@ static void membership_obey(struct node *node, const struct view_action *action)
 }
 
 /* After the timeout a restored store may be trusted on the word of a witness that knows too little.
- * Unless it can catch up, nothing is promised then (docs/views.md), so a seed takes the file away. */
+ * Unless it can catch up, nothing is promised then (docs/internals/views.md), so a seed takes the file away. */
 static void wait_ends(struct node *node)
 {
 	int64_t timeout_ns = node->world->script->auto_start_ms * MS * 99 / 100;
@@ -447,7 +447,7 @@ static int can_be_fenced(struct cluster_world *world, unsigned lost)
 }
 
 /* Does the operator override rather than wait for machines that are off? They then stay off for a while.
- * They keep their files, so they must not be able to make a second cluster (docs/views.md). */
+ * They keep their files, so they must not be able to make a second cluster (docs/internals/views.md). */
 static int is_impatient(struct cluster_world *world)
 {
 	const struct cluster_script *script = world->script;
@@ -512,7 +512,7 @@ static void operator_goes(struct sim *sim, struct sim_event *event)
 			break;
 		}
 	best = &world->nodes[oracle_best_left(world)];
-	/* An override that does not know of an earlier one makes two histories (docs/views.md). */
+	/* An override that does not know of an earlier one makes two histories (docs/internals/views.md). */
 	if ((!switched_off(world) ||
 	     best->view.epoch / VIEW_ERA_EPOCHS == view->epoch / VIEW_ERA_EPOCHS) &&
 	    (!oracle_can_decide(world) || is_impatient(world)))

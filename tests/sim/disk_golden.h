@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * disk_golden.h - the bytes of one record of each kind, made from the tables of docs/format-disk.md by
+ * disk_golden.h - the bytes of one record of each kind, made from the tables of docs/internals/format-disk.md by
  * other means than the codecs. What is not here is zero.
  */
 #ifndef HOLDFAST_TESTS_DISK_GOLDEN_H
