@@ -26,7 +26,8 @@ static int config_check(const struct hb_config *c, struct err *err)
 	    c->io_timeout_ms > RECORD_TIMEOUT_MAX_MS ||
 	    c->member_timeout_ms > RECORD_TIMEOUT_MAX_MS)
 		return err_set(err, RC_CONFIG, next,
-			       "a timeout of the disk heartbeat is out of range");
+			       "a timeout of the disk heartbeat is out of range: 1 to %u ms",
+			       (unsigned)RECORD_TIMEOUT_MAX_MS);
 	if (c->member_timeout_ms <= c->interval_ms)
 		return err_set(err, RC_CONFIG, next,
 			       "the member timeout (%u ms) is not above the disk interval (%u ms)",
@@ -41,7 +42,10 @@ static int config_check(const struct hb_config *c, struct err *err)
 	    c->drift_ppm > TIMING_DRIFT_PPM_MAX || c->claim_window_ms < CLAIM_WINDOW_MIN_MS ||
 	    c->claim_window_ms > RECORD_TIMEOUT_MAX_MS)
 		return err_set(err, RC_CONFIG, next,
-			       "a timeout of the disk heartbeat is out of range");
+			       "a timeout of the disk heartbeat is out of range: at most %u ms, a "
+			       "claim window of at least %u ms, a drift of at most %u ppm",
+			       (unsigned)RECORD_TIMEOUT_MAX_MS, (unsigned)CLAIM_WINDOW_MIN_MS,
+			       (unsigned)TIMING_DRIFT_PPM_MAX);
 	/* A round that takes all of its time must still be credited by a next one within the lease. */
 	if ((uint64_t)c->lease_ms < 2 * (uint64_t)c->interval_ms + 3 * (uint64_t)c->io_timeout_ms)
 		return err_set(err, RC_CONFIG, "lengthen the lease, or shorten the disk's timeout",

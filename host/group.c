@@ -370,7 +370,9 @@ int group_name_new(char name[GROUP_NAME_BYTES], struct err *err)
 	if (snprintf(name, GROUP_NAME_BYTES, "%s%s" NAME_HEAD "%016" PRIx64, own ? own : "",
 		     own && *own ? "/" : "", id) >= GROUP_NAME_BYTES)
 		return err_set(err, RC_UNSUPPORTED, NULL,
-			       "too many of \"lock run\" inside each other");
+			       "too many of \"lock run\" inside each other: the path of their "
+			       "control groups may have %d bytes",
+			       GROUP_NAME_BYTES - 1);
 	return 0;
 }
 

@@ -54,7 +54,7 @@ void answer_refused(int fd, enum watch_refusal refusal)
 		[WATCH_REFUSED_TIME] = { "the renewal counts from the future, or is late already",
 					 "take CLOCK_BOOTTIME, in nanoseconds" },
 		[WATCH_REFUSED_BUSY] = { "a live client has this name, or there is no room for "
-					 "more",
+					 "more than 32",
 					 see_status },
 		[WATCH_REFUSED_STATE] = { "not registered, registered already, or watchdogd is "
 					  "testing or stopping",

@@ -28,7 +28,8 @@ static int work(struct admin *admin)
 					   "%s%s", i > 1 ? " " : "", admin->cli->args[i]);
 		if (length >= sizeof wish.command)
 			return ADMIN_FAIL(admin, RC_CONFIG, "put it into a script",
-					  "the command is too long");
+					  "the command is too long: at most %zu bytes",
+					  sizeof wish.command - 1);
 	}
 	return service_wish(admin, admin->cli->args[0], &wish);
 }

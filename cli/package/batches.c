@@ -84,8 +84,9 @@ int batches_sort(struct admin *admin)
 		if (group_bytes(&done) > BATCH_BYTES)
 			return ADMIN_FAIL(admin, RC_CONFIG, "apply fewer of these files at a time",
 					  "package %s: exclusions tie it to %zu others, which is "
-					  "too much for one change",
-					  files.packages[first]->name, done - first - 1);
+					  "too much for one change of at most %d bytes",
+					  files.packages[first]->name, done - first - 1,
+					  BATCH_BYTES);
 	}
 	return 0;
 }

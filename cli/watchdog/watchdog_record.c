@@ -95,7 +95,10 @@ static int path_set(struct watchdog_record *record, const char *dir, struct err 
 
 	if (length > 0 && (size_t)length < sizeof record->path - sizeof WATCHDOG_ALIVE_SUFFIX)
 		return 0;
-	return err_set(err, RC_CONFIG, "give a shorter --dir", "the folder's name is too long");
+	return err_set(err, RC_CONFIG, "give a shorter --dir",
+		       "the directory's name is too long: at most %zu bytes",
+		       sizeof record->path - sizeof WATCHDOG_ALIVE_SUFFIX -
+			       sizeof "/" WATCHDOG_RECORD_NAME);
 }
 
 static int is_text(const json_t *object, const char *key)

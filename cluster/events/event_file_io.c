@@ -106,7 +106,8 @@ int event_file_then(struct errand *errand, struct err *err)
 		return err_set(err, RC_BUSY, "try again", "clusterd is about to restart");
 	if (errands_open(&file.errands) >= READS_MAX)
 		return err_set(err, RC_BUSY, "try again, or look at its disk",
-			       "%s: too many requests wait for it", file.path);
+			       "%s: too many requests wait for it: at most %d", file.path,
+			       READS_MAX);
 	batch_submit();
 	errand_add(&file.errands, errand);
 	return 0;

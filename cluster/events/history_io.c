@@ -65,8 +65,8 @@ static void reading_begin(struct rpc_call *call, const struct reading *wanted)
 	reading->is_users = !role_is_root(call->request);
 	users_readings += reading->is_users;
 	if (users_readings > USERS_READINGS_MAX)
-		err_set(&reading->err, RC_BUSY, "try again", "%s: too many users wait for it",
-			call->op);
+		err_set(&reading->err, RC_BUSY, "try again",
+			"%s: too many users wait for it: at most %d", call->op, USERS_READINGS_MAX);
 	if (reading->err.rc || event_file_then(&reading->errand, &reading->err) != 0)
 		reading_done(&reading->errand);
 }

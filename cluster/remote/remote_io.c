@@ -186,9 +186,13 @@ static void outgoing_opened(struct stream *stream)
 			    json_integer(MAX(member_number(request, "hops"), 0) + 1));
 	outgoing->is_sent = object_send(stream, request);
 	json_decref(request);
-	if (!outgoing->is_sent)
-		outgoing_failed(stream,
-				&(struct err){ RC_PROTOCOL, "the request is too long", "" });
+	if (!outgoing->is_sent) {
+		struct err err;
+
+		err_set(&err, RC_PROTOCOL, NULL, "the request is too long: at most %d bytes",
+			STREAM_MESSAGE_MAX);
+		outgoing_failed(stream, &err);
+	}
 }
 
 /* The members of the other node's line replace ours, so it reaches the client as it came. */

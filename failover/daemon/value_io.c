@@ -209,8 +209,10 @@ static int value_put(struct change *change, unsigned v, const json_t *value, uns
 	v = room_find(v, value, shares);
 	if (v == VALUES_MAX)
 		return err_set(&change->err, RC_CONFIG, "shorten it, or remove others",
-			       "value %.64s: the log has no room for it",
-			       member_text(value, "name"));
+			       "value %.64s: the log has no room for it: at most %u values, of %d "
+			       "bytes each and %u bytes in all",
+			       member_text(value, "name"), VALUES_MAX / shares, VALUE_BYTES_MAX,
+			       VALUES_BYTES_MAX / shares);
 	if (!json_equal(value, packaged.values[v]))
 		mirror_value_out(&change->out, v, value);
 	return 0;

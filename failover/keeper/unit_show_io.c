@@ -191,7 +191,8 @@ static int parts_show(const char *whole, char shown[SHOWN_BYTES], struct err *er
 		bytes--;
 	shown[bytes] = '\0';
 	return err_set(err, RC_CONFIG, "spread them over several targets",
-		       "%.100s has too many parts", whole);
+		       "%.100s has too many parts: their names may take %d bytes", whole,
+		       SHOWN_BYTES);
 }
 
 /* A pattern has such a line for each of its units. After an error the others are still added. */

@@ -166,7 +166,8 @@ static int stop_show(const char *name, struct stop *stop, struct err *err)
 		return err->rc;
 	if (strlen(shown) + 2 >= SHOWN_BYTES)
 		return err_set(err, RC_CONFIG, "move them into a script",
-			       "the commands of %.100s are too long", name);
+			       "the commands of %.100s are too long: at most %d bytes", name,
+			       SHOWN_BYTES);
 	first = commands_read(shown, "\nExecStop={");
 	post = commands_read(shown, "\nExecStopPost={");
 	stop->undoes = (first.has_own || post.has_own) && strstr(shown, "\nRemainAfterExit=yes\n");

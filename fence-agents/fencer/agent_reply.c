@@ -435,7 +435,8 @@ static void foreign_status(const struct child_result *result, struct agent_reply
 		foreign_fail(result, reply);
 	} else if (result->out_dropped > 0) {
 		/* The last line may be cut short, and its contrary lost. */
-		reply_fail(reply, RC_PROTOCOL, "status prints more than is read of it");
+		reply_fail(reply, RC_PROTOCOL, "status prints more than is read of it: %zu bytes",
+			   result->out_bytes);
 	} else if (says_on && says_off) {
 		reply_fail(reply, RC_PROTOCOL, "status prints both \"on\" and \"off\"");
 	} else if (result->exit_status == 0) {

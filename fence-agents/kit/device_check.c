@@ -190,7 +190,9 @@ static int object_add(struct device_check *check, const struct device *device, c
 		return 0;
 	rc = oid_template_prefix(tmpl, &device->base, &prefix);
 	if (rc)
-		return err_set(err, rc, NULL, "%s: the object identifier is too long", field);
+		return err_set(err, rc, NULL,
+			       "%s: the object identifier is too long: at most %d numbers", field,
+			       OID_MAX);
 	object->field = field;
 	oid_write(&prefix, object->oid);
 	rc = answers_count(device->transport, &prefix, &object->answers, err);

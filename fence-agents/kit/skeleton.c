@@ -75,7 +75,8 @@ static int name_take(const char *given, struct skeleton_made *made, struct err *
 			"\"%s\" is no name for a fence agent: small letters, digits and _ only",
 			given);
 	if (strlen(rest) > 40)
-		return err_set(err, RC_CONFIG, "choose a shorter one", "the name is too long");
+		return err_set(err, RC_CONFIG, "choose a shorter one",
+			       "the name is too long: at most 40 characters after fence_");
 	snprintf(made->name, sizeof made->name, "fence_%s", rest);
 	return 0;
 }
@@ -152,7 +153,9 @@ int skeleton_make(const char *name, const char *lang, const char *dir, struct sk
 	if (!dir)
 		dir = made->name;
 	if (!dir[0] || strlen(dir) >= sizeof made->dir)
-		return err_set(err, RC_CONFIG, NULL, "--dir is empty or too long");
+		return err_set(err, RC_CONFIG, NULL,
+			       "--dir is empty or too long: at most %zu bytes",
+			       sizeof made->dir - 1);
 	snprintf(made->dir, sizeof made->dir, "%s", dir);
 	for (; made->files_count < SKELETON_FILES_MAX; made->files_count++)
 		snprintf(made->files[made->files_count], sizeof made->files[0],

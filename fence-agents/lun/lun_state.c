@@ -190,7 +190,10 @@ int lun_state_open(struct lun_state *state, const char *folder, uint32_t cluster
 	*state = (struct lun_state){ .lock_fd = -1 };
 	if (snprintf(state->path, sizeof state->path - 8, "%s/fence_lun-%08x-%u", folder, cluster,
 		     node) >= (int)sizeof state->path - 8)
-		return err_set(err, RC_CONFIG, NULL, "state_dir= is too long");
+		return err_set(
+			err, RC_CONFIG, NULL,
+			"state_dir= is too long: the path of a file in it may have %zu bytes",
+			sizeof state->path - 9);
 	rc = machine_identify(machine, boot, err);
 	if (rc)
 		return rc;

@@ -88,7 +88,9 @@ static int outlets_make(struct plug_store *store, const char *outlets, struct er
 		snprintf(name, sizeof name, "%.*s", (int)length, outlets);
 		if (length >= sizeof name || plug_add(store, name, POWER_ON) != 0)
 			return err_set(err, RC_CONFIG, "give names separated by commas",
-				       "outlets= names an empty, too long or surplus plug");
+				       "outlets= names an empty, too long or surplus plug: at most "
+				       "%d names of %d bytes",
+				       PLUGS_MAX, PLUG_NAME_MAX_BYTES - 1);
 		outlets += length + (outlets[length] == ',');
 	}
 	return 0;

@@ -136,7 +136,8 @@ int rpc_client_open(struct rpc_client **client, const struct rpc_daemon *daemon,
 	if (made->fd < 0)
 		rc = err_set(err, RC_INTERNAL, NULL, "socket: %s", strerror(errno));
 	else if (strlen(path) >= sizeof address.sun_path)
-		rc = err_set(err, RC_CONFIG, NULL, "%s: the path is too long", made->who);
+		rc = err_set(err, RC_CONFIG, NULL, "%s: the path is too long: at most %zu bytes",
+			     made->who, sizeof address.sun_path - 1);
 	else
 		rc = connect_by(made, &address, deadline, err);
 	if (rc == RC_PRIVILEGE) {

@@ -162,8 +162,9 @@ int rpc_users_open(struct rpc_users **opened, uv_loop_t *loop, const char *socke
 	uv_timer_init(loop, &users->again);
 	users->again.data = users;
 	if (strlen(socket_path) + sizeof RPC_USERS_SUFFIX > room)
-		return err_set(err, RC_CONFIG, "give another --socket", "%s: is too long",
-			       socket_path);
+		return err_set(err, RC_CONFIG, "give another --socket",
+			       "%s: is too long: at most %zu bytes", socket_path,
+			       room - sizeof RPC_USERS_SUFFIX);
 	users->address.sun_family = AF_UNIX;
 	snprintf(users->address.sun_path, room, "%s" RPC_USERS_SUFFIX, socket_path);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, users->pair))

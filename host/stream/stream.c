@@ -3,6 +3,7 @@
  * stream.c - an open stream: frames, signs of life, and its end; see stream.h.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -172,7 +173,11 @@ static void length_take(struct stream *stream)
 	size_t bytes = bytes_get32(&in);
 
 	if (bytes > stream->service->message_max) {
-		fail(stream, RC_PROTOCOL, "a message is too long");
+		char why[64];
+
+		snprintf(why, sizeof why, "a message is too long: at most %zu bytes",
+			 (size_t)stream->service->message_max);
+		fail(stream, RC_PROTOCOL, why);
 		return;
 	}
 	stream->frame_bytes = bytes + SEAL_BYTES;

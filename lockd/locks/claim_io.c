@@ -272,7 +272,8 @@ static struct wait *wait_add(struct claims *claims, struct rpc_call *call, int64
 	for (; *link; link = &(*link)->next)
 		count++;
 	if (count >= WAITING_MAX) {
-		err_set(err, RC_BUSY, "try again", "too many claims are waiting");
+		err_set(err, RC_BUSY, "try again", "too many claims are waiting: at most %d",
+			WAITING_MAX);
 		return NULL;
 	}
 	wait = calloc(1, sizeof *wait);

@@ -78,7 +78,8 @@ static int room_check(const struct lockd_locks *locks, const char *name, int is_
 			       "lock %s: this node has %d locks or waits for them", name,
 			       CLUSTER_HOLDERS_MAX);
 	if (all >= LOCK_JOBS_MAX || !lock_core_has_room(&locks->core))
-		return err_set(err, RC_BUSY, "try again", "lock %s: too many locks at work", name);
+		return err_set(err, RC_BUSY, "try again",
+			       "lock %s: too many locks at work: at most %d", name, LOCK_JOBS_MAX);
 	return 0;
 }
 

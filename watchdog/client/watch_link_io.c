@@ -125,7 +125,7 @@ int watch_link_open(struct watch_link *link, int64_t until_ns)
 	link->why[0] = '\0';
 	if (strlen(path) >= sizeof address.sun_path)
 		return link_failed(link, EINVAL, "check HOLDFAST_WATCHDOG_SOCKET",
-				   "the path is too long for a socket");
+				   "the path is too long for a socket: at most 107 bytes");
 	memcpy(address.sun_path, path, strlen(path) + 1);
 	link->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	if (link->fd < 0)

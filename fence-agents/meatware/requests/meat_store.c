@@ -140,7 +140,7 @@ static int own_file_read(struct meat_store *store, const char *name, char out[ME
 	else if (!owner_ok(&st) || (st.st_mode & 022) != 0)
 		*why = "it belongs to, or may be written by, somebody else";
 	else if (st.st_size > MEAT_FILE_MAX)
-		*why = "it is too large";
+		*why = MEAT_TOO_LARGE;
 	got = *why ? 0 : pread(fd, out, MEAT_FILE_MAX, 0);
 	if (got < 0)
 		*why = "it cannot be read";

@@ -324,7 +324,7 @@ static const char *form_decode(const struct form *form, void *record, const char
 	const char *text;
 
 	if (size > MEAT_FILE_MAX)
-		return "it is too large";
+		return MEAT_TOO_LARGE;
 	conf_reader_init(&reader, data, size);
 	text = line_get(&reader, form->magic);
 	if (!text)

@@ -30,6 +30,8 @@ enum {
 	MEAT_FILE_MAX = 8192, /* of a request or an answer as a file */
 };
 
+#define MEAT_TOO_LARGE "it is too large: at most 8192 bytes" /* MEAT_FILE_MAX */
+
 /* Names are those of host lists: they can be typed, and no separator of plugs is in them. */
 int meat_target_ok(const char *name);
 
