@@ -5,12 +5,13 @@
 #include "base/conf.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/rc.h"
 
-/* The line being read: `size` bytes at `data`, its end of line taken off. */
+/* The line being read: `size` bytes at `data`, without its comment and its line end. */
 struct conf_line {
 	const char *data;
 	size_t size;
@@ -20,8 +21,7 @@ struct conf_line {
 void conf_reader_init(struct conf_reader *reader, const char *data, size_t size)
 {
 	memset(reader, 0, sizeof *reader);
-	reader->data = data;
-	reader->size = size;
+	reader->lines = (struct lines){ .data = data, .size = size };
 }
 
 static int conf_is_blank(char c)
@@ -36,14 +36,14 @@ static int conf_is_control(char c)
 	return (u < 0x20 && u != '\t') || u == 0x7f;
 }
 
-static int conf_is_letter(const struct conf_reader *reader, char c)
+static bool conf_is_letter(char c)
 {
-	return (c >= 'A' && c <= 'Z') || (reader->is_lenient && c >= 'a' && c <= 'z');
+	return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
 }
 
 static int conf_is_name_char(const struct conf_reader *reader, char c)
 {
-	return conf_is_letter(reader, c) || (c >= '0' && c <= '9') || c == '_' ||
+	return conf_is_letter(c) || (c >= '0' && c <= '9') || c == '_' ||
 	       (reader->is_lenient && c == '/');
 }
 
@@ -89,24 +89,17 @@ static int conf_fail_value(const struct conf_reader *reader, struct conf_fault *
 	return conf_fail(reader, fault, at, name, strlen(name), problem, expected);
 }
 
-/* Cut the next line out of the buffer. 1 when there was one, 0 at the end. */
-static int conf_line_cut(struct conf_reader *reader, struct conf_line *line)
+/* False at the end of the buffer. */
+static bool conf_line_cut(struct conf_reader *reader, struct conf_line *line)
 {
-	const char *start = reader->data + reader->at;
-	size_t left = reader->size - reader->at;
-	const char *lf;
+	struct line whole;
 
-	if (left == 0)
-		return 0;
-	lf = memchr(start, '\n', left);
-	line->data = start;
-	line->size = lf ? (size_t)(lf - start) : left;
-	line->at = 0;
-	reader->at += line->size + (lf != NULL);
-	if (line->size > 0 && start[line->size - 1] == '\r')
-		line->size--;
-	reader->line++;
-	return 1;
+	if (!lines_next(&reader->lines, &whole))
+		return false;
+	*line = (struct conf_line){ whole.data, line_comment_offset(&whole, LINES_SETTINGS), 0 };
+	reader->source = whole.data;
+	reader->line = reader->lines.number;
+	return true;
 }
 
 /* Refuse what no line may hold, before any word of it is looked at. */
@@ -136,7 +129,7 @@ static int conf_name_read(struct conf_reader *reader, struct conf_line *line,
 
 	while (length < left && conf_is_name_char(reader, start[length]))
 		length++;
-	if (length == 0 || !conf_is_letter(reader, start[0]) ||
+	if (length == 0 || !conf_is_letter(start[0]) ||
 	    (length < left && !conf_is_blank(start[length]))) {
 		/* `password=x` must not be repeated whole: show it up to the odd character. */
 		while (shown < left && start[0] != '"' && !conf_is_blank(start[shown]) &&
@@ -145,13 +138,11 @@ static int conf_name_read(struct conf_reader *reader, struct conf_line *line,
 		/* A word alone, as in a file of a key or a password: no setting that was meant. */
 		if (shown == left)
 			shown = 0;
-		return conf_fail(
-			reader, fault, line->at, start, shown, "this is not a name",
-			reader->is_lenient
-				? "a name, a blank, then its value"
-				: "a NAME in capitals (A-Z, 0-9, _), a blank, then its value");
+		return conf_fail(reader, fault, line->at, start, shown, "this is not a name",
+				 "a name, a blank, then its value");
 	}
-	memcpy(reader->text, start, length);
+	for (size_t i = 0; i < length; i++)
+		reader->text[i] = reader->is_lenient ? start[i] : (char)toupper(start[i]);
 	reader->text[length] = '\0';
 	reader->words[0] = (struct conf_word){ .offset = 0,
 					       .length = (uint16_t)length,
@@ -227,11 +218,12 @@ static int conf_values_read(struct conf_reader *reader, struct conf_line *line,
 
 		while (line->at < line->size && conf_is_blank(line->data[line->at]))
 			line->at++;
-		if (line->at == line->size || line->data[line->at] == '#') {
+		if (line->at == line->size) {
 			reader->end_column = (unsigned)behind + 1;
 			if (reader->words_count == 1 && !reader->is_lenient)
-				return conf_fail_value(reader, fault, behind, "no value",
-						       "a value behind the name");
+				return conf_fail(reader, fault, behind, reader->text,
+						 conf_name_is_in_capitals(reader) ? used - 1 : 0,
+						 "no value", "a value behind the name");
 			return 0;
 		}
 		word.column = (uint16_t)(line->at + 1);
@@ -262,7 +254,7 @@ int conf_next(struct conf_reader *reader, struct conf_fault *fault)
 			return rc;
 		while (line.at < line.size && conf_is_blank(line.data[line.at]))
 			line.at++;
-		if (line.at == line.size || line.data[line.at] == '#')
+		if (line.at == line.size)
 			continue;
 		rc = conf_name_read(reader, &line, fault);
 		if (rc == 0)
@@ -276,6 +268,16 @@ const char *conf_word(const struct conf_reader *reader, size_t i)
 {
 	assert(i < reader->words_count);
 	return reader->text + reader->words[i].offset;
+}
+
+bool conf_name_is_in_capitals(const struct conf_reader *reader)
+{
+	const char *name = reader->source + reader->words[0].column - 1;
+
+	for (size_t i = 0; i < reader->words[0].length; i++)
+		if (islower(name[i]))
+			return false;
+	return true;
 }
 
 unsigned conf_column(const struct conf_reader *reader, size_t i)
@@ -294,7 +296,7 @@ static int conf_needs_quotes(const char *value)
 	if (value[0] == '\0' || value[0] == '#')
 		return 1;
 	for (const char *c = value; *c; c++)
-		if (conf_is_blank(*c) || *c == '"')
+		if (conf_is_blank(*c) || *c == '"' || lookalike_name(c, strnlen(c, 4)))
 			return 1;
 	return 0;
 }

@@ -8,12 +8,15 @@
  *	NODE_NAME	node1			# from here on a comment
  *	FENCE_OPTION	password	"blank, # and \" and \\ inside"
  *
- * One setting a line: a NAME (a capital letter, then capitals, digits and `_`), then one value
- * or more, separated by blanks and tabs. A line may end in LF or CRLF. `"..."` makes a word of
+ * One setting a line: a NAME (a letter, then letters, digits and `_`), then one value or more,
+ * separated by blanks and tabs. The NAME is returned in capitals. `"..."` makes a word of
  * whatever is between the quotes; inside, \" is a quote and \\ a backslash, and no other
  * backslash is allowed. Quotes stand around a whole word, never in the middle of one. `#` where a
- * word would begin starts a comment. Control characters other than the tab are errors, bytes
- * above 127 are ordinary. A line holds at most CONF_LINE_MAX bytes.
+ * word would begin starts a comment. Before the comment a line holds at most CONF_LINE_MAX bytes,
+ * and no control character but the tab. lines.h has the line ends.
+ *
+ * Bytes above 127 are ordinary here, so that a stored configuration keeps loading. No-break
+ * spaces and curly quotes are refused where a file comes in, by host/text_file.h.
  *
  * Values may be secrets. So an error names the setting and never repeats its value.
  * Columns count bytes, from 1.
@@ -27,6 +30,8 @@
 
 #include <stddef.h>
 #include <stdint.h>
+
+#include "base/lines.h"
 
 enum {
 	CONF_LINE_MAX = 4096,
@@ -47,15 +52,15 @@ struct conf_fault {
 	char word[CONF_SHOWN_MAX];
 	const char *problem;  /* static text: "quote is never closed" */
 	const char *expected; /* static text: "a closing \"" */
+	char limit[32];	      /* room for an `expected` that has a number in it */
 };
 
 struct conf_reader {
-	const char *data;
-	size_t size;
-	/* For package files, set after the init: a name may have small letters and `/`, and may lack a value.
-	 * A lone backslash stands for itself. */
+	struct lines lines;
+	/* For package files, set after the init: a name keeps its letter case, may have `/`, and
+	 * may lack a value. A lone backslash stands for itself. */
 	int is_lenient;
-	size_t at;	     /* next byte to read */
+	const char *source;  /* the line as it was written, to which the columns refer */
 	unsigned line;	     /* of the setting last returned */
 	unsigned end_column; /* just behind its last word: where one more would have begun */
 	size_t words_count;  /* name included, so at least 2 after conf_next() returned 1 */
@@ -72,6 +77,9 @@ int conf_next(struct conf_reader *reader, struct conf_fault *fault);
 
 /* Word i of the setting, 0 being its name; NUL-terminated. i < words_count. */
 const char *conf_word(const struct conf_reader *reader, size_t i);
+
+/* Was the name written in capitals? Other text may be a password in the wrong file. */
+bool conf_name_is_in_capitals(const struct conf_reader *reader);
 
 /* Its column; for i == words_count the column where it would have begun. */
 unsigned conf_column(const struct conf_reader *reader, size_t i);

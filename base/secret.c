@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/lines.h"
 #include "base/nearest.h"
 
 static bool ends_with_any(const char *name, const char *const *endings)
@@ -47,6 +48,20 @@ bool secret_is_name(const char *name, size_t length)
 	return ends_with_any(folded, endings) ||
 	       nearest_find(folded, often_misspelt,
 			    sizeof often_misspelt / sizeof *often_misspelt) >= 0;
+}
+
+const char *secret_stray_character(const char *secret)
+{
+	const size_t length = strlen(secret);
+
+	if (isblank((unsigned char)secret[0]))
+		return "begins with a blank";
+	if (length && isblank((unsigned char)secret[length - 1]))
+		return "ends in a blank";
+	for (size_t at = 0; at < length; at++)
+		if (lookalike_name(secret + at, length - at))
+			return "contains a no-break space or a curly quote";
+	return nullptr;
 }
 
 void secret_mask(char *copy, const char *text, size_t bytes, const char *secret, size_t length)

@@ -18,6 +18,11 @@
 /* Does an option of this name hold a secret? (password, community, api_key ...) */
 bool secret_is_name(const char *name, size_t length);
 
+/* For the message after a failed login: "ends in a blank" or the like, if the secret has a
+ * character that an editor or a paste may have added. Else nullptr. Such a character is never
+ * removed, because it may be part of the secret. */
+const char *secret_stray_character(const char *secret);
+
 /* Mask each occurrence of one secret. */
 void secret_mask(char *copy, const char *text, size_t bytes, const char *secret, size_t length);
 

@@ -7,10 +7,9 @@
 #include <stdint.h>
 #include <string.h>
 
-/* Length of the UTF-8 sequence at s (RFC 3629: shortest form, no surrogates, up to U+10FFFF);
- * 0 when there is none. */
-static size_t utf8_length(const unsigned char *s, size_t left)
+size_t text_utf8_length(const char *text, size_t left)
 {
+	const unsigned char *s = (const unsigned char *)text;
 	unsigned char low = 0x80, high = 0xbf;
 	size_t need;
 
@@ -80,7 +79,7 @@ size_t text_clean(char *dst, size_t size, const char *src, size_t length)
 	size_t out = 0;
 
 	for (size_t i = 0; i < length;) {
-		size_t n = utf8_length(s + i, length - i);
+		size_t n = text_utf8_length(src + i, length - i);
 		int blank = n > 0 && (is_control(s + i, n) || s[i] == ' ');
 		int unseen = n > 0 && is_unseen(s + i, n);
 		size_t width = n == 0 || blank || unseen ? 1 : n;

@@ -19,4 +19,8 @@
  * dst may be src. size is at least 1. */
 size_t text_clean(char *dst, size_t size, const char *src, size_t length);
 
+/* Length of the UTF-8 sequence at `text` (RFC 3629: shortest form, no surrogates, up to U+10FFFF);
+ * 0 when there is none. `left` is at least 1. */
+size_t text_utf8_length(const char *text, size_t left);
+
 #endif

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sodium/utils.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 
 #include "host/file.h"
 #include "host/machine.h"
+#include "host/text_file.h"
 #include "host/trust.h"
 
 enum { DIGITS = 2 * CLUSTER_KEY_BYTES, LINE_BYTES = DIGITS + 1 };
@@ -30,37 +32,32 @@ void cluster_key_wipe(struct cluster_key *key)
 	explicit_bzero(key, sizeof *key);
 }
 
-static int digit_of(char c)
+/* One line of hexadecimal digits. Blanks, empty lines and comments may stand around it. */
+static bool key_parse(const char *text, struct cluster_key *key)
 {
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
+	struct lines lines = { .data = text, .size = strlen(text) };
 
-/* One line of hexadecimal digits; its newline may be missing. */
-static int line_parse(const char *line, size_t bytes, struct cluster_key *key)
-{
-	if (bytes == LINE_BYTES && line[DIGITS] == '\n')
-		bytes--;
-	if (bytes != DIGITS)
-		return -1;
-	for (size_t i = 0; i < CLUSTER_KEY_BYTES; i++) {
-		int high = digit_of(line[2 * i]), low = digit_of(line[2 * i + 1]);
+	for (struct line line; lines_next(&lines, &line);) {
+		const size_t size = line_comment_offset(&line, LINES_SETTINGS);
+		size_t bytes;
 
-		if (high < 0 || low < 0)
-			return -1;
-		key->bytes[i] = (uint8_t)(high << 4 | low);
+		if (strspn(line.data, " \t") == size)
+			continue;
+		if (key->is_set ||
+		    sodium_hex2bin(key->bytes, sizeof key->bytes, line.data, size, " \t", &bytes,
+				   nullptr) ||
+		    bytes != sizeof key->bytes)
+			return false;
+		key->is_set = 1;
 	}
-	key->is_set = 1;
-	return 0;
+	return key->is_set;
 }
 
 int cluster_key_read(const char *path, struct cluster_key *key, struct err *err)
 {
 	const char *file = path ? path : cluster_key_path();
 	int is_default = !path && strcmp(file, CLUSTER_KEY_PATH) == 0;
-	char line[LINE_BYTES + 1];
-	ssize_t bytes;
+	char text[1024];
 	int fd;
 
 	*key = (struct cluster_key){ 0 };
@@ -76,15 +73,15 @@ int cluster_key_read(const char *path, struct cluster_key *key, struct err *err)
 				 "copy it from another node, or make one: holdfast key new");
 		return err->rc = RC_CONFIG;
 	}
-	bytes = read(fd, line, sizeof line);
-	close(fd);
-	if (bytes < 0 || line_parse(line, (size_t)bytes, key)) {
+	if (text_file_read(fd, file, LINES_SETTINGS, text, sizeof text, err) == 0 &&
+	    !key_parse(text, key)) {
 		cluster_key_wipe(key);
 		err_set(err, RC_CONFIG, "copy it from another node",
 			"%s: holds no key, which is one line of %d hexadecimal digits", file,
 			DIGITS);
 	}
-	explicit_bzero(line, sizeof line);
+	close(fd);
+	explicit_bzero(text, sizeof text);
 	return key->is_set ? 0 : RC_CONFIG;
 }
 
@@ -111,7 +108,9 @@ int cluster_key_create(const char *path, struct cluster_key *key, struct err *er
 	int fd, is_made;
 
 	if (snprintf(draft, sizeof draft, "%s.XXXXXX", file) >= (int)sizeof draft)
-		return err_set(err, RC_CONFIG, NULL, "%.64s...: is too long a path", file);
+		return err_set(err, RC_CONFIG, NULL,
+			       "%.64s...: is too long a path: at most %zu bytes", file,
+			       sizeof draft - sizeof ".XXXXXX");
 	if (access(file, F_OK) == 0)
 		errno = EEXIST;
 	else if ((fd = mkostemp(draft, O_CLOEXEC)) >= 0) {

@@ -9,64 +9,8 @@
 #include <string.h>
 
 #include "base/conf.h"
+#include "failover/control_script_parts_wire.h"
 #include "failover/package_names_wire.h"
-
-#define NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
-
-enum { VARIABLES_MAX = 1024, NAME_BYTES = 64, INDEX_MAX = 256 };
-
-/* The arrays that begin a resource, those that belong to one, and those for which Holdfast has no resource. */
-static const char leading
-	[] = "VG LV IP SERVICE_NAME",
- following[] =
-	 "FS FS_TYPE FS_MOUNT_OPT FS_UMOUNT_OPT FS_FSCK_OPT SUBNET SERVICE_CMD SERVICE_RESTART",
- foreign[] = "MD CVM_DG VXVM_DG DEFERRED_RESOURCE_NAME DTC_NAME XFS";
-
-struct variable {
-	char name[NAME_BYTES]; /* with its index: "VG[0]" */
-	const char *value;     /* NULL: only a shell knows */
-	const char *at;
-};
-
-struct script {
-	const char *at;
-	unsigned depth; /* in if, case, loops and braces */
-	int has_commands, is_full, is_unknown;
-	struct variable variables[VARIABLES_MAX];
-	size_t count, used, written;
-	char values[4 * PACKAGE_TEXT_MAX];
-	char *text;
-};
-
-static int is_among(const char *words, const char *word, size_t length)
-{
-	for (; *words; words += strcspn(words, " "), words += *words == ' ')
-		if (strcspn(words, " ") == length && strncmp(words, word, length) == 0)
-			return 1;
-	return 0;
-}
-
-static int is_array(const char *name, size_t length)
-{
-	return is_among(leading, name, length) || is_among(following, name, length) ||
-	       is_among(foreign, name, length);
-}
-
-/* To a shell, the name of an array alone is its item 0. */
-static const char *value_of(const struct script *s, const char *name, size_t length)
-{
-	char first[NAME_BYTES];
-
-	if (is_array(name, length)) {
-		length = (size_t)snprintf(first, sizeof first, "%.*s[0]", (int)length, name);
-		name = first;
-	}
-	for (size_t i = s->count; i-- > 0;)
-		if (strlen(s->variables[i].name) == length &&
-		    strncmp(s->variables[i].name, name, length) == 0)
-			return s->variables[i].value;
-	return NULL;
-}
 
 /* ---- reading ---- */
 
@@ -118,6 +62,7 @@ static const char *word_read(struct script *s)
 		}
 	}
 	put(s, "", 1);
+	s->is_quote_open = quote != 0;
 	return s->is_unknown || s->is_full || quote ? NULL : word;
 }
 
@@ -141,6 +86,33 @@ static void set_read(struct script *s, const char *at)
 	variable_add(s, &it);
 }
 
+/* `IP[0] = x`, `IP [0]=x` and `IP[ 0 ]=x` look like assignments, but a shell sees a command. */
+static void spaced_assignment_read(struct script *s)
+{
+	const size_t length = strspn(s->at, NAME_CHARS);
+	const char *rest = s->at + length;
+	struct variable it = { .at = s->at,
+			       .mistake = "a blank before = or in the index makes it a command" };
+
+	if (!is_array(s->at, length) || rest[strspn(rest, " \t[]0123456789")] != '=')
+		return;
+	snprintf(it.name, sizeof it.name, "%.*s[%lu]", (int)length, s->at,
+		 strtoul(rest + strspn(rest, " \t["), nullptr, 10));
+	variable_add(s, &it);
+}
+
+/* In `NAME=value word` the shell runs `word`, and sets NAME for that command only. */
+static void command_prefix_mark(struct script *s, size_t first, bool is_declaration)
+{
+	for (struct variable *it = s->variables + first; it < s->variables + s->count; it++) {
+		/* `export A=1 B` does set A. */
+		if (is_declaration && !strchr(it->name, '['))
+			continue;
+		it->mistake = "a blank outside quotes makes the rest of the line a command";
+		it->value = nullptr;
+	}
+}
+
 /* Returns 0 if none stands here. */
 static int assignment_read(struct script *s, int is_sure)
 {
@@ -151,13 +123,18 @@ static int assignment_read(struct script *s, int is_sure)
 		length += strcspn(s->at + length, "= \t\n");
 	if (!length || s->at[length] != '=')
 		return 0;
-	snprintf(it.name, sizeof it.name, "%.*s%s", (int)length, s->at,
+	/* NAME[0]+=value depends on the value before it. */
+	const bool appends = s->at[length - 1] == '+';
+
+	snprintf(it.name, sizeof it.name, "%.*s%s", (int)length - appends, s->at,
 		 s->at[length + 1] == '('  ? "[@]"
 		 : is_array(s->at, length) ? "[0]"
 					   : "");
 	s->at += length + 1;
 	it.value = word_read(s);
-	if (!is_sure)
+	if (s->is_quote_open)
+		it.mistake = "a quote is never closed";
+	if (!is_sure || appends)
 		it.value = NULL;
 	variable_add(s, &it);
 	return 1;
@@ -166,6 +143,8 @@ static int assignment_read(struct script *s, int is_sure)
 /* Up to the next `;` or newline. Returns 0 at a function. */
 static int command_read(struct script *s)
 {
+	size_t first_assigned = s->count;
+	bool is_declaration = false;
 	int is_first = 1;
 
 	for (; *s->at && !strchr(";\n#", *s->at); s->at += strspn(s->at, " \t\r")) {
@@ -177,13 +156,19 @@ static int command_read(struct script *s)
 		if (is_first && (is_among("function", word, length) ||
 				 strncmp(word + length + strspn(word + length, " "), "()", 2) == 0))
 			return 0;
+		if (is_first && !strchr("&|<>)}", *word))
+			command_prefix_mark(s, first_assigned, is_declaration);
+		if (is_first)
+			spaced_assignment_read(s);
+		first_assigned = s->count;
 		if (is_among("set", word, length))
 			set_read(s, word + length);
 		s->depth += is_first && is_among("if case for while until", word, length);
 		s->depth -= is_first && s->depth && is_among("fi esac done", word, length);
 		s->depth += *word == '{';
 		s->depth -= *word == '}' && s->depth;
-		is_first &= is_among("export typeset readonly then else do", word, length);
+		is_declaration |= is_among("export declare typeset readonly", word, length);
+		is_first &= is_among("export declare typeset readonly then else do", word, length);
 		s->has_commands |= !is_first;
 		word_read(s);
 		s->used = used;
@@ -191,13 +176,6 @@ static int command_read(struct script *s)
 	if (*s->at == '#')
 		s->at += strcspn(s->at, "\n");
 	return 1;
-}
-
-/* Is it an item of one of these arrays, and not left empty? */
-static int is_item(const struct variable *it, const char *arrays)
-{
-	return strchr(it->name, '[') && is_among(arrays, it->name, strcspn(it->name, "[")) &&
-	       (!it->value || it->value[0]);
 }
 
 /* NAME[NUMBER]= or NAME[NUMBER]+=. The items that the template's own code sets have no number. */
@@ -237,14 +215,11 @@ static void late_items_read(struct script *s)
 	}
 }
 
-static int is_blank(const char *text)
-{
-	return !text[strspn(text, " ")];
-}
-
 static void script_read(struct script *s)
 {
-	s->variables[s->count++] = (struct variable){ "SGCONF", PACKAGE_SGCONF, s->at };
+	s->variables[s->count++] = (struct variable){ .name = "SGCONF",
+						      .value = PACKAGE_SGCONF,
+						      .at = s->at };
 	do
 		s->at += strspn(s->at, " \t\r\n;");
 	while (*s->at && command_read(s));
@@ -252,51 +227,7 @@ static void script_read(struct script *s)
 	late_items_read(s);
 }
 
-static unsigned line_of(const struct variable *it, const char *script)
-{
-	unsigned line = 1;
-
-	for (const char *c = script; c < it->at; c++)
-		line += *c == '\n';
-	return line;
-}
-
-static int item_check(const struct variable *it, const char *path, const char *script,
-		      struct err *err)
-{
-	const char *index = it->name + strcspn(it->name, "["), *value = it->value;
-	const unsigned line = line_of(it, script);
-	char plain[NAME_BYTES];
-
-	if (!is_item(it, leading) && !is_item(it, following) && !is_item(it, foreign))
-		return 0;
-	snprintf(plain, sizeof plain, "[%lu]", strtoul(index + 1, NULL, 10) % INDEX_MAX);
-	if (is_item(it, foreign))
-		return err_set(err, RC_CONFIG, "start it with an external_pre_script or an agent",
-			       "%s:%u: %s: Holdfast does not have this", path, line, it->name);
-	if (!value || strcmp(plain, index) != 0 || conf_quote(value, NULL, 0) < 0)
-		return err_set(err, RC_CONFIG,
-			       "write index and value out, before the first function and outside "
-			       "any if or loop",
-			       "%s:%u: %s: cannot be known without running the script", path, line,
-			       it->name);
-	if (is_item(it, "SERVICE_RESTART") && !is_blank(value) && strncmp(value, "-r", 2) != 0 &&
-	    (strncmp(value, "-R", 2) != 0 || !is_blank(value + 2)))
-		return err_set(err, RC_CONFIG, "write \"-r COUNT\" or \"-R\"",
-			       "%s:%u: %s: not a number of restarts", path, line, it->name);
-	return 0;
-}
-
 /* ---- writing ---- */
-
-static const char *item(const struct script *s, const char *array, unsigned index)
-{
-	char name[NAME_BYTES];
-	const char *value = value_of(s, name,
-				     (size_t)snprintf(name, sizeof name, "%s[%u]", array, index));
-
-	return value && *value ? value : NULL;
-}
 
 static void line_add(struct script *s, const struct package_line *line)
 {
@@ -418,23 +349,12 @@ static void resources_add(struct script *s)
 				trimmed_add(s, groups[g][k][1], item(s, groups[g][k][0], i));
 }
 
-/* One with commands that is not from Serviceguard's template uses its arrays itself. */
-static int is_template(const struct script *s, const char *script)
-{
-	int has_arrays = 0;
-
-	for (size_t i = 0; i < s->count; i++)
-		has_arrays |= is_item(&s->variables[i], leading);
-	return (has_arrays || strstr(script, CONTROL_SCRIPT_END)) &&
-	       (!s->has_commands || strstr(s->at, "customer_defined_"));
-}
-
 int control_script_is_template(const char *script)
 {
 	struct script s = { .at = script };
 
 	script_read(&s);
-	return is_template(&s, script);
+	return script_is_template(&s, script);
 }
 
 int control_script_merge(const struct package *package, const char *path, const char *script,
@@ -444,17 +364,21 @@ int control_script_merge(const struct package *package, const char *path, const 
 
 	text[0] = '\0';
 	script_read(&s);
-	if (!is_template(&s, script))
-		return 0;
-	for (size_t i = 0; i < s.count; i++)
-		if (item_check(&s.variables[i], path, script, err))
-			return RC_CONFIG;
+	if (!script_is_template(&s, script))
+		return script_whole_check(&s, path, script, err);
+	if (s.is_full)
+		return err_set(err, RC_CONFIG, "divide the package",
+			       "%s: has too many settings: at most %d assignments and %zu bytes",
+			       path, VARIABLES_MAX - 1, sizeof s.values);
+	if (script_template_check(&s, path, script, err))
+		return RC_CONFIG;
 	package_add(&s, package, path);
 	resources_add(&s);
 	services_add(&s, package);
-	if (s.is_full || s.written >= PACKAGE_TEXT_MAX)
-		return err_set(err, RC_CONFIG, "divide the package", "%s: has too many settings",
-			       path);
+	if (s.written >= PACKAGE_TEXT_MAX)
+		return err_set(err, RC_CONFIG, "divide the package",
+			       "%s: has too many settings: a package may have %d bytes", path,
+			       PACKAGE_TEXT_MAX);
 	return 1;
 }
 
@@ -473,7 +397,7 @@ unsigned control_script_ignored(const char *script,
 {
 	static const char no_raid[] = "start an array with an external_pre_script or an agent";
 	/* Each with the name that it has in a package file, or else with the reason. */
-	static const char *const names[CONTROL_SCRIPT_IGNORED_MAX][2] = {
+	static const char *const names[][2] = {
 		{ "VGCHANGE", "vgchange_cmd" },
 		{ "CVM_ACTIVATION_CMD", "cvm_activation_cmd" },
 		{ "VXVOL", "vxvol_cmd" },
@@ -494,8 +418,10 @@ unsigned control_script_ignored(const char *script,
 	struct script s = { .at = script };
 	unsigned count = 0;
 
+	static_assert(sizeof names / sizeof *names + SCRIPT_OWNERSHIPS <=
+		      CONTROL_SCRIPT_IGNORED_MAX);
 	script_read(&s);
-	for (size_t n = 0; n < CONTROL_SCRIPT_IGNORED_MAX; n++) {
+	for (size_t n = 0; n < sizeof names / sizeof *names; n++) {
 		size_t i = s.count;
 
 		while (i && strcmp(s.variables[i - 1].name, names[n][0]) != 0)
@@ -506,7 +432,7 @@ unsigned control_script_ignored(const char *script,
 				line_of(&s.variables[i - 1], script)
 			};
 	}
-	return count;
+	return count + script_orphans_list(&s, script, ignored + count);
 }
 
 /* ---- comparing ---- */
@@ -577,7 +503,9 @@ enum script_flaw control_script_compare(const struct package *package, const cha
 		if (flaw <= worst)
 			continue;
 		worst = flaw;
-		if (it->value)
+		if (it->mistake)
+			script_mistake_refuse(it, path, script, err);
+		else if (it->value)
 			err_set(err, RC_CONFIG,
 				"undo the edit, or cmapplyconf -P with the package's original file",
 				"%s:%u: %s=%s is no resource of the package", path,

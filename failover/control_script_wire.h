@@ -4,6 +4,7 @@
  *
  * Callers: the commands that check and apply packages, and the keeper.
  * The script is read up to its first function, and never run.
+ * Its text must have been through lines_clean().
  * A value may use variables that were plainly set before it. What only a shell could know is refused.
  *
  * Pure: no I/O, no clock, no allocation.
@@ -24,9 +25,10 @@ int control_script_is_template(const char *script);
 int control_script_merge(const struct package *package, const char *path, const char *script,
 			 char text[PACKAGE_TEXT_MAX], struct err *err);
 
-enum { CONTROL_SCRIPT_IGNORED_MAX = 15 };
+enum { CONTROL_SCRIPT_IGNORED_MAX = 23 };
 
-/* The variables of the template that it sets, and that only the vendor's code would use. Returns how many. */
+/* The variables of the template that it sets, and that only the vendor's code would use,
+ * and the arrays with an item that belongs to no resource. Returns how many. */
 unsigned control_script_ignored(const char *script,
 				struct cluster_ignored ignored[CONTROL_SCRIPT_IGNORED_MAX]);
 

@@ -128,12 +128,12 @@ static void unit_convert(char *value, size_t size)
 	};
 	const size_t digits = strspn(value, "0123456789"), length = strspn(value, "0123456789.");
 
-	if (length > digits && strcmp(value + length, "s") == 0)
+	if (length > digits && strcasecmp(value + length, "s") == 0)
 		value[length] = '\0';
 	for (size_t i = 0; digits && digits < 10 && i < sizeof units / sizeof *units; i++) {
 		unsigned long long ms;
 
-		if (strcmp(value + digits, units[i].name) != 0)
+		if (strcasecmp(value + digits, units[i].name) != 0)
 			continue;
 		ms = strtoull(value, NULL, 10) * units[i].ms;
 		if (ms % 1000)

@@ -47,10 +47,11 @@ static int fail(struct parse *p, const char *what, const char *remedy)
 	return fail_at(p, p->reader.line, remedy, "%s: %s", p->row->name, what);
 }
 
-static int too_many(struct parse *p)
+static int too_many(struct parse *p, unsigned limit, const char *things)
 {
-	return fail(p, "too many for one package",
-		    "divide it into packages that depend on each other");
+	return fail_at(p, p->reader.line, "divide it into packages that depend on each other",
+		       "%s: too many for one package, which may have %u %s", p->row->name, limit,
+		       things);
 }
 
 /* ---- values ---- */
@@ -215,7 +216,9 @@ static int add_node(struct parse *p, const char *name, const char *score)
 		if (strcmp(package->nodes[i].name, name) == 0)
 			return fail(p, "this node is in the list already", "remove this line");
 	if (package->nodes_count > CLUSTER_NODES_MAX)
-		return fail(p, "more nodes than a cluster has", "remove this line");
+		return fail_at(p, p->reader.line, "remove this line",
+			       "%s: more nodes than the %d that a cluster may have", p->row->name,
+			       CLUSTER_NODES_MAX);
 	package->nodes[package->nodes_count++] = (struct package_node){
 		name, (int32_t)(*score == '-' ? -size : size)
 	};
@@ -228,7 +231,7 @@ static int add_setting(struct parse *p, const char *name, const char *value)
 	struct package_setting *setting = p->package->settings + p->settings_count;
 
 	if (p->settings_count == PACKAGE_SETTINGS_MAX)
-		return too_many(p);
+		return too_many(p, PACKAGE_SETTINGS_MAX, "parameters and routes");
 	if (!resource->settings)
 		resource->settings = setting;
 	if (resource->settings + resource->settings_count != setting)
@@ -267,7 +270,7 @@ static int add_variable(struct parse *p, const char *name, const char *value)
 	struct package *package = p->package;
 
 	if (package->environment_count == 2 * PACKAGE_LIST_MAX)
-		return too_many(p);
+		return too_many(p, 2 * PACKAGE_LIST_MAX, "variables");
 	for (unsigned i = 0; i < package->environment_count; i++)
 		if (strcmp(package->environment[i].name, name) == 0)
 			return fail(p, "this variable is set already", "remove one of the lines");
@@ -309,7 +312,7 @@ static int set(struct parse *p, const char *key, const char *value)
 		return text_check(p, FORM_IP_SUBNET, value);
 	case FORM_MONITORED:
 		if (p->package->subnets_count == PACKAGE_LIST_MAX)
-			return too_many(p);
+			return too_many(p, PACKAGE_LIST_MAX, "monitored subnets");
 		p->package->subnets[p->package->subnets_count++] = value;
 		return text_check(p, FORM_IP_SUBNET, value);
 	case FORM_NODE:
@@ -394,8 +397,11 @@ static int part_open(struct parse *p, unsigned part)
 		return RC_CONFIG;
 	p->open[part] = part_new(p, part);
 	p->opened_at[part] = p->reader.line ?: 1;
+	if (!p->open[part] && part < RESOURCE_KINDS)
+		return too_many(p, PACKAGE_RESOURCES_MAX, "resources");
 	if (!p->open[part])
-		return too_many(p);
+		return too_many(p, part == PART_WEIGHT ? PACKAGE_WEIGHTS_MAX : PACKAGE_LIST_MAX,
+				"of these");
 	for (const struct package_row *row = package_rows; row->name; row++) {
 		if (row->part != part || row->form >= FORM_MODULE)
 			continue;
@@ -473,16 +479,13 @@ enum { VALUE_BYTES = 2 * CONF_LINE_MAX };
 /* Several words are one value. Each then keeps the quotes that it had. */
 static void words_join(const struct conf_reader *reader, size_t from, char value[VALUE_BYTES])
 {
-	const char *line = reader->data + reader->at - 1;
 	unsigned column = conf_column(reader, from);
 
-	while (line > reader->data && line[-1] != '\n')
-		line--;
 	if (from + 1 == reader->words_count)
 		snprintf(value, VALUE_BYTES, "%s", conf_word(reader, from));
 	else
 		snprintf(value, VALUE_BYTES, "%.*s", (int)(reader->end_column - column),
-			 line + column - 1);
+			 reader->source + column - 1);
 }
 
 static void line_split(const struct parse *p, char key[VALUE_BYTES], char value[VALUE_BYTES])
@@ -516,9 +519,16 @@ static int line_keep(struct parse *p)
 	bytes = package_line_write(&line, NULL, 0);
 	/* Without its secret a line may be one byte longer. */
 	p->text_bytes += bytes + 1;
-	if (bytes >= CONF_LINE_MAX || p->text_bytes >= PACKAGE_TEXT_MAX)
-		return fail(p, "the line or the package is too long",
-			    "put long commands into scripts, or divide the package");
+	if (bytes >= CONF_LINE_MAX)
+		return fail_at(
+			p, p->reader.line, "put long commands into scripts",
+			"%s: the line is too long: at most %d bytes, with quotes and escapes",
+			p->row->name, CONF_LINE_MAX - 2);
+	if (p->text_bytes >= PACKAGE_TEXT_MAX)
+		return fail_at(p, p->reader.line,
+			       "put long commands into scripts, or divide the package",
+			       "%s: the package is too long: at most %d bytes without comments",
+			       p->row->name, PACKAGE_TEXT_MAX);
 	*kept = (char)(p->row - package_rows);
 	stpcpy(stpcpy(kept + 1, key) + 1, value);
 	bytes = package->words_bytes;
@@ -543,7 +553,7 @@ static int line_read(struct parse *p)
 		return 0;
 	if (form == FORM_REFUSED)
 		return fail(p, "Holdfast does not have this", p->row->help);
-	if (form == FORM_MODULE && strncmp(value, "sg/", 3) != 0)
+	if (form == FORM_MODULE && strncasecmp(value, "sg/", 3) != 0)
 		return fail(p, "a toolkit, which Holdfast cannot run",
 			    "start the application with an agent, a unit or an external_script");
 	if (form >= FORM_MODULE)

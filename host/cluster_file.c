@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/lines.h"
 #include "host/file.h"
 #include "host/machine.h"
 #include "host/trust.h"
@@ -54,12 +55,17 @@ int cluster_file_own_name(char *name, size_t size, struct err *err)
 
 	if (cluster_file_check_owner(CLUSTER_FILE_NAME, err))
 		return err->rc;
-	if (file_read(cluster_file_path(path, CLUSTER_FILE_NAME), name, size) >= 0)
-		name[strcspn(name, "\r\n")] = '\0';
-	else if (errno == ENOENT)
-		machine_name(name, size);
-	else
+	const ssize_t got = file_read(cluster_file_path(path, CLUSTER_FILE_NAME), name, size);
+
+	if (got < 0 && errno != ENOENT)
 		return err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
+	if (got < 0) {
+		machine_name(name, size);
+		return 0;
+	}
+	if (lines_clean(path, name, &(size_t){ (size_t)got }, LINES_SETTINGS, err))
+		return err->rc;
+	name[strcspn(name, " \t\n")] = '\0';
 	return 0;
 }
 

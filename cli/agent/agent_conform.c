@@ -2,6 +2,7 @@
  *
  * agent_conform.c - `holdfast agent conform`: prove that a fence agent keeps to its interface.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "cli/common/output.h"
 #include "fence-agents/fencer/agent_catalog.h"
 #include "fence-agents/kit/conform.h"
+#include "host/text_file.h"
 #include "host/trust.h"
 
 enum {
@@ -50,7 +52,7 @@ static const char *device_option_add(struct device_options *options, const char 
 	if (!equals || equals == word)
 		return "is not key=value";
 	if (options->count == PAIRS_MAX)
-		return "is one option too many";
+		return "is one option too many: at most 256";
 	copy = strndup(word, length);
 	if (!copy)
 		return "does not fit into memory";
@@ -74,24 +76,20 @@ static int secrets_among(const struct device_options *options)
 }
 
 /* Lines key=value; blank lines and comments are skipped. */
-static int device_options_parse(struct cli *cli, const char *name, char *text,
+static int device_options_parse(struct cli *cli, const char *name, const char *text,
 				struct device_options *options)
 {
-	size_t number = 0;
+	struct lines lines = { .data = text, .size = strlen(text) };
 
-	for (char *line = text; *line; number++) {
-		size_t length = strcspn(line, "\n");
-		char *next = line + length + (line[length] == '\n');
+	for (struct line line; lines_next(&lines, &line);) {
 		const char *wrong = NULL;
 
-		while (length > 0 && (line[length - 1] == ' ' || line[length - 1] == '\r' ||
-				      line[length - 1] == '\t'))
-			length--;
-		if (length > 0 && line[0] != '#')
-			wrong = device_option_add(options, line, length);
+		while (line.size > 0 && isblank((unsigned char)line.data[line.size - 1]))
+			line.size--;
+		if (line.size > 0 && line.data[0] != '#')
+			wrong = device_option_add(options, line.data, line.size);
 		if (wrong)
-			return cli_usage(cli, "%s:%zu: this line %s", name, number + 1, wrong);
-		line = next;
+			return cli_usage(cli, "%s:%u: this line %s", name, lines.number, wrong);
 	}
 	return 0;
 }
@@ -120,25 +118,20 @@ static int device_options_read(struct cli *cli, struct device_options *options)
 	struct err err;
 	/* Its author chooses which secret files are read, and where they are sent. */
 	const int fd = is_stdin ? STDIN_FILENO : trust_open(path, TRUST_FILE, &err);
-	FILE *file = is_stdin ? stdin : fd < 0 ? NULL : fdopen(fd, "r");
 	char text[FILE_BYTES_MAX];
 	struct stat st = {};
-	size_t bytes;
 
 	if (fd < 0)
 		return cli_usage(cli, "%s; %s", err.text,
 				 err.next[0] ? err.next : "check --options-file");
-	if (!file)
-		return cli_usage(cli, "%s: cannot be read: %s", path, strerror(errno));
-	bytes = fread(text, 1, sizeof text - 1, file);
-	text[bytes] = '\0';
-	status = 0;
-	if (ferror(file) || !feof(file) || fstat(fileno(file), &st) != 0)
-		status = cli_usage(cli, "%s: cannot be read, or is too long", path);
-	if (!is_stdin)
-		fclose(file);
-	if (!status)
+	if (fstat(fd, &st) != 0)
+		status = cli_usage(cli, "%s: cannot be read: %s", path, strerror(errno));
+	else if (text_file_read(fd, path, LINES_VERBATIM, text, sizeof text, &err))
+		status = cli_usage(cli, "%s; %s", err.text, err.next);
+	else
 		status = device_options_parse(cli, path, text, options);
+	if (!is_stdin)
+		close(fd);
 	explicit_bzero(text, sizeof text);
 	if (!status && !is_stdin && S_ISREG(st.st_mode) && st.st_mode & (S_IRWXG | S_IRWXO) &&
 	    secrets_among(options))

@@ -14,6 +14,7 @@
 #include "cli/common/ask.h"
 #include "diskhb/key_io.h"
 #include "host/file.h"
+#include "host/text_file.h"
 #include "host/trust.h"
 
 enum { STREAM_PATIENCE_MS = 60000 }; /* the disks are read while the stream is open */
@@ -46,11 +47,9 @@ static int token_read(struct admin *admin, uint8_t key[STREAM_KEY_BYTES])
 
 	if (!given.token_path)
 		ask_secret("Token (not shown): ", token, sizeof token);
-	else if (trust_check(given.token_path, TRUST_SECRET, &admin->err))
+	else if (text_file_load(given.token_path, TRUST_SECRET, LINES_SETTINGS, token, sizeof token,
+				&admin->err))
 		return admin->err.rc;
-	else if (file_read(given.token_path, token, sizeof token) < 0)
-		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "%s: %s", given.token_path,
-				  strerror(errno));
 	if (invitation_key(token, key))
 		return ADMIN_FAIL(
 			admin, RC_CONFIG,

@@ -19,6 +19,7 @@
 #include "fence-agents/fencer/fence_effect.h"
 #include "host/disk/iscsi_url.h"
 #include "host/machine.h"
+#include "host/text_file.h"
 #include "host/trust.h"
 
 enum { NUMBERS_BYTES = 512 }; /* what draft_number() may add */
@@ -150,29 +151,23 @@ int draft_new_check(struct admin *admin, const struct cluster_file *draft)
 	return draft->conf.flaw.rc;
 }
 
-/* Serviceguard's templates are mostly comments. If those do not fit, their lines are left empty. */
+/* Serviceguard's templates are mostly comments. If those do not fit, they are left out. */
 static int text_read(struct admin *admin, struct cluster_file *draft)
 {
-	/* What it says will run as root, so the text must be that of the file which was judged. */
-	const int fd = trust_open(draft->path, TRUST_FILE, &admin->err);
-	FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
-	char line[CONF_LINE_MAX + 3];
-	struct stat st;
-	int is_long, has_failed;
+	static char text[TEXT_FILE_BYTES_MAX + 1];
 
-	if (fd < 0)
+	if (text_file_load(draft->path, TRUST_FILE, LINES_SETTINGS, text, sizeof text, &admin->err))
 		return admin->err.rc = RC_CONFIG;
-	if (!file)
-		abort();
-	is_long = fstat(fileno(file), &st) == 0 &&
-		  st.st_size > CLUSTER_CONF_BYTES_MAX - NUMBERS_BYTES;
+	struct lines lines = { .data = text, .size = strlen(text) };
+	const bool is_long = lines.size > CLUSTER_CONF_BYTES_MAX - NUMBERS_BYTES;
+
 	draft->bytes = 0;
-	while (draft->bytes <= CLUSTER_CONF_BYTES_MAX && fgets(line, sizeof line, file) && line[0])
-		draft_add(draft, "%s", is_long && line[strspn(line, " \t")] == '#' ? "\n" : line);
-	has_failed = ferror(file);
-	fclose(file);
-	return has_failed ? ADMIN_FAIL(admin, RC_CONFIG, NULL, "%s: cannot be read", draft->path)
-			  : 0;
+	for (struct line line; lines_next(&lines, &line);)
+		draft_add(draft, "%.*s\n",
+			  (int)(is_long ? line_comment_offset(&line, LINES_SETTINGS) : line.size),
+			  line.data);
+	explicit_bzero(text, lines.size);
+	return 0;
 }
 
 /* S1: only the agent's word for the state comes through its API. */
@@ -214,8 +209,8 @@ static int power_judge(struct admin *admin, struct cluster_file *draft, struct f
 		node->has_power = 0;
 		ADMIN_FAIL(admin, RC_CONFIG,
 			   "install its agent; if it does cut power, add FENCE_CUTS_POWER yes",
-			   "%s:%u: no FENCE_LEVEL of %s is known to cut its power (S9)",
-			   draft->path, node->line, node->name);
+			   "%s:%u: no FENCE_LEVEL of %s is known to cut its power", draft->path,
+			   node->line, node->name);
 		if (cluster_conf_needs_power(&draft->conf))
 			return RC_CONFIG;
 		admin_say(admin, "warning", "%s; %s", admin->err.text, admin->err.next);

@@ -6,8 +6,8 @@
 #include "cli/cluster/draft.h"
 #include "fence-agents/fencer/fence_conf.h"
 #include "host/address.h"
-#include "host/file.h"
 #include "host/machine.h"
+#include "host/text_file.h"
 
 struct named {
 	char name[64];
@@ -142,17 +142,11 @@ static void whole_add(struct cluster_file *draft, const struct draft_wish *wish,
 static int fence_read(struct admin *admin, const char *path, char *text, size_t size)
 {
 	struct fence_conf *fence;
-	ssize_t bytes;
 
 	if (fence_conf_load(path, &fence, &admin->err))
 		return admin->err.rc;
 	fence_conf_free(fence);
-	bytes = file_read(path, text, size);
-	if (bytes < 0 || (size_t)bytes + 1 == size)
-		return ADMIN_FAIL(admin, RC_CONFIG,
-				  "name a file with the devices of these nodes: --config",
-				  "%s: is too long for a cluster", path);
-	return 0;
+	return text_file_load(path, TRUST_FILE, LINES_SETTINGS, text, size, &admin->err);
 }
 
 int draft_compose(struct admin *admin, struct cluster_file *draft, const struct draft_wish *wish)
@@ -168,7 +162,7 @@ int draft_compose(struct admin *admin, struct cluster_file *draft, const struct 
 		return ADMIN_FAIL(
 			admin, RC_CONFIG,
 			"say --guard, or write fence devices into /etc/holdfast/holdfast.conf",
-			"--virtual: no watchdog counts, so nothing can fence a node (S9)");
+			"--virtual: no watchdog counts, so nothing can fence a node");
 	if (!draft->conf.name)
 		whole_add(draft, wish, nodes);
 	fence_copy(draft, fence, NULL);

@@ -4,7 +4,8 @@
  */
 #include "cli/package/files.h"
 
-#include <errno.h>
+#include <ctype.h>
+#include <elf.h>
 #include <regex.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -19,10 +20,11 @@
 #include "host/clock.h"
 #include "host/file.h"
 #include "host/program.h"
+#include "host/text_file.h"
 #include "host/trust.h"
 
 enum {
-	FILE_BYTES = 1 << 20,
+	FILE_BYTES = TEXT_FILE_BYTES_MAX + 1,
 	RETURN_MS = 30000,
 	LOOK_EVERY_MS = 100,
 };
@@ -41,10 +43,9 @@ const struct option_row files_options[] = {
 
 /* What it says will run as root. It is judged before it is opened: that alone would arm a watchdog.
  * free() it. NULL with admin->err. */
-static char *trusted_load(struct admin *admin, const char *path, int may_be_program)
+static char *trusted_load(struct admin *admin, const char *path, enum line_syntax syntax)
 {
 	char *text;
-	ssize_t bytes;
 
 	if (trust_check(path, TRUST_FILE, &admin->err)) {
 		/* It may be the admin's home. */
@@ -54,12 +55,10 @@ static char *trusted_load(struct admin *admin, const char *path, int may_be_prog
 		return NULL;
 	}
 	text = malloc(FILE_BYTES);
-	bytes = text ? file_read(path, text, FILE_BYTES) : -1;
-	if (bytes >= 0 &&
-	    (may_be_program || (bytes < FILE_BYTES - 1 && strlen(text) == (size_t)bytes)))
+	if (!text)
+		abort();
+	if (text_file_load(path, TRUST_FILE, syntax, text, FILE_BYTES, &admin->err) == 0)
 		return text;
-	ADMIN_FAIL(admin, RC_CONFIG, NULL, "%s: %s", path,
-		   bytes < 0 ? strerror(errno) : "is too long, or no text");
 	free(text);
 	return NULL;
 }
@@ -84,9 +83,18 @@ static void ignored_tell(struct admin *admin, const struct cluster_ignored *igno
 			  names);
 }
 
+static bool is_compiled(const char *path)
+{
+	char magic[SELFMAG + 1];
+	struct err ignored;
+
+	return trust_check(path, TRUST_FILE, &ignored) == 0 &&
+	       file_read(path, magic, sizeof magic) > 0 && strcmp(magic, ELFMAG) == 0;
+}
+
 static int script_merge(struct admin *admin, struct package *package, const char *path)
 {
-	char *script = trusted_load(admin, path, 1), text[PACKAGE_TEXT_MAX], origin[256];
+	char *script = trusted_load(admin, path, LINES_SHELL), text[PACKAGE_TEXT_MAX], origin[256];
 	int rc = script ? control_script_merge(package, path, script, text, &admin->err)
 			: RC_CONFIG;
 	struct cluster_ignored ignored[CONTROL_SCRIPT_IGNORED_MAX];
@@ -153,7 +161,8 @@ static void missing_commands_tell(struct admin *admin, const char *path)
 	regex_t pattern;
 	const char *end;
 
-	if (trust_check(path, TRUST_FILE, &ignored) || file_read(path, text, sizeof text) < 0 ||
+	if (trust_check(path, TRUST_FILE, &ignored) ||
+	    text_file_load(path, TRUST_FILE, LINES_SHELL, text, sizeof text, &ignored) ||
 	    program_find("holdfast", folder, &ignored) || regcomp(&pattern, call, REG_EXTENDED))
 		return;
 	*strrchr(folder, '/') = '\0';
@@ -194,7 +203,9 @@ int files_add(struct admin *admin, const char *path, const char *text)
 	json_t *written;
 
 	if (!package)
-		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "%s: no room for one more package", path);
+		return ADMIN_FAIL(admin, RC_CONFIG, NULL,
+				  "%s: no room for one more package: a cluster may have %d", path,
+				  PACKAGES_MAX);
 	files.packages[files.count++] = package;
 	if (package_read(package, path, text, strlen(text), &admin->err))
 		return RC_CONFIG;
@@ -208,7 +219,7 @@ int files_add(struct admin *admin, const char *path, const char *text)
 		if (package->resources[i].kind == RESOURCE_SCRIPT &&
 		    package->resources[i].script.is_legacy)
 			script = package->resources[i].name;
-	if (script && script_merge(admin, package, script))
+	if (script && !is_compiled(script) && script_merge(admin, package, script))
 		return admin->err.rc;
 	if (!files.is_quiet)
 		scripts_advise(admin, package);
@@ -222,7 +233,7 @@ int files_add(struct admin *admin, const char *path, const char *text)
 
 static int file_add(struct admin *admin, const char *path)
 {
-	char *text = trusted_load(admin, path, 0);
+	char *text = trusted_load(admin, path, LINES_SETTINGS);
 	int rc = text ? files_add(admin, path, text) : RC_CONFIG;
 
 	free(text);
@@ -231,14 +242,19 @@ static int file_add(struct admin *admin, const char *path)
 
 static int list_add(struct admin *admin)
 {
-	char *list = trusted_load(admin, files.list_path, 0), *rest = list;
+	char *list = trusted_load(admin, files.list_path, LINES_SETTINGS), *rest = list;
 	int rc = list ? 0 : RC_CONFIG;
 
 	while (rc == 0 && rest) {
-		const char *path = strsep(&rest, "\r\n");
+		char *path = strsep(&rest, "\n");
+		size_t length = line_comment_offset(&(struct line){ path, strlen(path) },
+						    LINES_SETTINGS);
 
+		while (length && isblank((unsigned char)path[length - 1]))
+			length--;
+		path[length] = '\0';
 		path += strspn(path, " \t");
-		if (path[0] && path[0] != '#')
+		if (path[0])
 			rc = file_add(admin, path);
 	}
 	free(list);

@@ -7,10 +7,11 @@
 # $holdfast_ranges has the lines of the customer's part, as in "1,40 41,52". It shares this shell, so our names begin with holdfast_.
 # shellcheck disable=SC2154,SC2317 # the caller sets variables; traps and the customer call functions
 
-typeset +x holdfast_ranges holdfast_folder
+typeset +x holdfast_cleaning holdfast_ranges holdfast_folder
 # In a function of ksh, $0 is its name.
 holdfast_file=$0
-holdfast_part=$(head -n "${holdfast_ranges##*,}" "$0")
+# The same text as customer-script has checked.
+holdfast_part=$(LC_ALL=C sed -E "$holdfast_cleaning; ${holdfast_ranges##*,}q" "$0")
 # S1: an empty text would succeed in everything.
 [ -n "$holdfast_part" ] || exit 1
 # Where it is installed, or else where it is built.
@@ -103,7 +104,7 @@ function holdfast_is_for_sh {
 }
 
 function holdfast_plain_value {
-	printf '%s\n' "$holdfast_part" | sed -nE "s/^\s*(export\s+)?$1=[\"']?([[:alnum:]._-]*).*/\2/p" | tail -n 1
+	printf '%s\n' "$holdfast_part" | LC_ALL=C sed -nE "s/^\s*(export\s+)?$1=[\"']?([[:alnum:]._-]*).*/\2/p" | tail -n 1
 }
 
 # A validation runs nothing of the file, so only plain values choose the toolkit. One that is missing may lie on a file

@@ -23,6 +23,7 @@
 #include "failover/keeper/unit.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
+#include "host/executable.h"
 #include "host/file.h"
 #include "host/net/ip_wire.h"
 #include "host/trust.h"
@@ -388,7 +389,7 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	    bare_validate(keeper->package, resource, err) || mount_secret_validate(resource, err))
 		return err->rc;
 	if (agent.form != AGENT_OCF)
-		return trust_check(agent.path, TRUST_PROGRAM, err) ?: boot_check(&agent, err);
+		return trust_check(agent.path, TRUST_PROGRAM, err) ?: executable_check(agent.path, err) ?: boot_check(&agent, err);
 	if (unit && unit_boot_check(unit, err))
 		return err->rc;
 	status = agent_run(&agent, "validate-all", resource->monitor_ms, 0, err);

@@ -142,6 +142,9 @@ void environment_set(const char *name, const char *fmt, ...) __attribute__((form
 /* Is it missing, but perhaps on a file system of the package, or of a base? Then it cannot be judged before the start. */
 int program_is_away(const struct keeper *keeper, const char *path);
 
+/* The text of a trusted script, after lines_clean(); else nullptr. It lasts until the next call. */
+const char *script_text(const char *path);
+
 /* Of a parameter of an agent, or NULL: as ocf_is_true of resource-agents. */
 int program_is_true(const char *value);
 

@@ -27,6 +27,7 @@
 #include "failover/client/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
+#include "host/executable.h"
 #include "host/file.h"
 #include "host/process.h"
 #include "host/trust.h"
@@ -102,15 +103,9 @@ static int user_become(const char *name, struct err *err)
 /* The kernel says ENOENT also of a script that is there, if its interpreter is not. */
 static int exec_explain(const char *path, int error, struct err *err)
 {
-	char head[256], word[256], interpreter[256];
-
-	if (error != ENOENT || path[0] != '/' || file_read(path, head, sizeof head) <= 0 ||
-	    sscanf(head, "#! %255[^ \t\n]", word) != 1)
-		return err_set(err, RC_CONFIG, "install it on each node", "%s: %s", path,
-			       strerror(error));
-	text_clean(interpreter, sizeof interpreter, word, strlen(word));
-	return err_set(err, RC_CONFIG, "install it on each node", "%s: its interpreter %s: %s",
-		       path, interpreter, strerror(error));
+	if (error == ENOENT && path[0] == '/' && executable_check(path, err))
+		return err->rc;
+	return err_set(err, RC_CONFIG, "install it on each node", "%s: %s", path, strerror(error));
 }
 
 /* It returns only if it has failed. */

@@ -15,7 +15,6 @@
 #include "failover/keeper/storage.h"
 #include "failover/keeper/unit.h"
 #include "host/device.h"
-#include "host/file.h"
 #include "host/loop_device.h"
 #include "host/trust.h"
 
@@ -143,17 +142,15 @@ int probe_package(const struct keeper *keeper, struct err *err)
 
 enum script_flaw probe_script(const struct keeper *keeper, struct err *err)
 {
-	static char text[1 << 20];
 	const struct resource *script = package_control_script(keeper->package);
-	struct err ignored;
 
 	if (!script)
 		return SCRIPT_FITS;
 	if (program_environment(keeper, err) || driver_of(script)->validate(keeper, script, err))
 		return SCRIPT_BROKEN;
 	/* What is valid and cannot be read lies on a file system of the package. A user may have put a link there since. */
-	if (!script->script.is_customer || trust_check(script->name, TRUST_FILE, &ignored) ||
-	    file_read(script->name, text, sizeof text) < 0)
-		return SCRIPT_FITS;
-	return control_script_compare(keeper->package, script->name, text, err);
+	const char *text = script->script.is_customer ? script_text(script->name) : nullptr;
+
+	return text ? control_script_compare(keeper->package, script->name, text, err)
+		    : SCRIPT_FITS;
 }

@@ -9,7 +9,9 @@
 
 #include "failover/environment_wire.h"
 #include "failover/keeper/keeper.h"
+#include "host/executable.h"
 #include "host/file.h"
+#include "host/text_file.h"
 #include "host/trust.h"
 
 /* Exit statuses of a start. */
@@ -44,16 +46,33 @@ static int has_customer_functions(const char *text)
 	return has;
 }
 
+const char *script_text(const char *path)
+{
+	static char text[TEXT_FILE_BYTES_MAX + 1];
+	struct err ignored;
+
+	if (trust_check(path, TRUST_SCRIPT, &ignored))
+		return nullptr;
+	const ssize_t got = file_read(path, text, sizeof text);
+
+	if (got < 0)
+		return nullptr;
+	/* A curly quote that was edited in since the apply must not change how a halt is done. */
+	lines_clean(path, text, &(size_t){ (size_t)got }, LINES_SHELL, &ignored);
+	return text;
+}
+
 /* The text of its halt_script, if that has the customer's functions; else NULL. */
 static const char *halt_control_read(const struct resource *resource)
 {
-	static char text[1 << 20];
-	const char *path = resource->script.halt;
-	struct err ignored;
+	const char *text = script_text(resource->script.halt);
 
-	if (trust_check(path, TRUST_SCRIPT, &ignored) || file_read(path, text, sizeof text) < 0)
-		return NULL;
-	return has_customer_functions(text) ? text : NULL;
+	return text && has_customer_functions(text) ? text : NULL;
+}
+
+static int whole_script_check(const char *path, struct err *err)
+{
+	return trust_check(path, TRUST_PROGRAM, err) ? err->rc : executable_check(path, err);
 }
 
 /* S11: a run script that runs whole mounts by itself, and the customer's part unmounts nothing. */
@@ -105,7 +124,7 @@ static int halt_validate(const struct keeper *keeper, const struct resource *res
 			err, RC_CONFIG,
 			"make this template the run_script too, or write a plain halt script",
 			"%s: is a control script, and the run script is none", path);
-	return trust_check(path, TRUST_PROGRAM, err);
+	return whole_script_check(path, err);
 }
 
 static int script_validate(const struct keeper *keeper, const struct resource *resource,
@@ -117,8 +136,10 @@ static int script_validate(const struct keeper *keeper, const struct resource *r
 		return err->rc;
 	if (resource->kind == RESOURCE_SCRIPT && program_is_away(keeper, resource->name))
 		return 0;
+	if (!resource->script.is_customer && whole_script_check(resource->name, err))
+		return err->rc;
 	if (resource->script.is_legacy && !resource->script.is_customer)
-		return trust_check(resource->name, TRUST_PROGRAM, err);
+		return 0;
 	return script_run(keeper, resource, resource->name, resource->script.is_customer,
 			  "validate", err)
 		       ? err->rc

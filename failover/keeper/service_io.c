@@ -2,15 +2,14 @@
  *
  * service_io.c - the driver of services: commands that stay in the foreground. Caller: call_io.c.
  */
-#include <ctype.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <wordexp.h>
 
 #include "failover/client/awake_io.h"
+#include "failover/keeper/command_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 
@@ -20,111 +19,7 @@ struct command_line {
 	struct launch launch;
 	char text[PACKAGE_TEXT_MAX], program[PACKAGE_TEXT_MAX];
 	const char *argv[WORDS_MAX + 1];
-	int is_plain; /* `program` stands in the command as it is, and begins at the root */
 };
-
-static const char ends[] = " \t\n|&;<>()";
-
-/* Where a word of the shell ends. NULL if only the shell can tell. */
-static const char *word_end(const char *at)
-{
-	for (char quote = 0; *at && (quote || !strchr(ends, *at)); at++) {
-		if (*at == quote)
-			quote = 0;
-		else if (quote == '\'')
-			continue;
-		else if (!quote && strchr("'\"", *at))
-			quote = *at;
-		else if (*at == '\\' && at[1])
-			at++;
-		else if (*at == '`' || (*at == '$' && at[1] == '(') ||
-			 (*at == '$' && at[1] == '{' && at[strcspn(at, "} \t'\"")] != '}'))
-			return NULL;
-	}
-	return at;
-}
-
-/* Does the word only stand before the command: NAME=value, "exec", or the brace of a group? */
-static int is_prefix(const char *word, size_t length)
-{
-	size_t name = 0;
-
-	while (isalnum((unsigned char)word[name]) || word[name] == '_')
-		name++;
-	return (name && word[name] == '=') || (length == 4 && strncmp(word, "exec", 4) == 0) ||
-	       (length == 1 && *word == '{');
-}
-
-/* The word that names the program; *end is behind it. NULL if only the shell can tell. */
-static const char *first_word(const char *command, const char **end)
-{
-	for (*end = command; *end;) {
-		const char *word = *end + strspn(*end, " \t\n("),
-			   *at = word + strspn(word, "0123456789");
-		const int redirects = *at == '<' || *at == '>';
-
-		if (redirects) {
-			at += strspn(at, "<>&|");
-			word = at + strspn(at, " \t");
-		}
-		*end = word_end(word);
-		if (*end && !redirects && !is_prefix(word, (size_t)(*end - word)))
-			return word;
-	}
-	return NULL;
-}
-
-/* Copy a word without its quotes. 0: the shell does more with it than that. */
-static int plain_read(const char *at, char program[PACKAGE_TEXT_MAX])
-{
-	if (*at == '~')
-		return 0;
-	for (char quote = 0; *at; at++) {
-		if (*at == quote)
-			quote = 0;
-		else if (!quote && strchr("'\"", *at))
-			quote = *at;
-		else if (quote != '\'' && strchr("$\\*?[", *at))
-			return 0;
-		else
-			*program++ = *at;
-	}
-	*program = '\0';
-	return 1;
-}
-
-/* 0: only the shell can tell, for a service_user has other variables, and the keeper other arguments. */
-static int expanded_read(const char *word, const char *user, char program[PACKAGE_TEXT_MAX])
-{
-	wordexp_t words;
-
-	if (user && (*word == '~' || strchr(word, '$')))
-		return 0;
-	for (const char *at = word; (at = strchr(at, '$')); at++)
-		if (at[1] && strchr("0123456789@*#$", at[at[1] == '{' ? 2 : 1]))
-			return 0;
-	if (wordexp(word, &words, WRDE_NOCMD))
-		return 0;
-	snprintf(program, PACKAGE_TEXT_MAX, "%s", words.we_wordc ? words.we_wordv[0] : "");
-	wordfree(&words);
-	return 1;
-}
-
-/* The path with which a command begins, as the shell will read it. NULL: it is found by PATH, or only the shell can tell. */
-static const char *program_read(struct command_line *line, const char *command, const char *user)
-{
-	const char *end, *begin = first_word(command, &end);
-	char word[PACKAGE_TEXT_MAX];
-
-	if (!begin)
-		return NULL;
-	snprintf(word, sizeof word, "%.*s", (int)(end - begin), begin);
-	line->is_plain = plain_read(word, line->program);
-	if (!line->is_plain && !expanded_read(word, user, line->program))
-		return NULL;
-	line->is_plain &= *line->program == '/';
-	return strchr(line->program, '/') ? line->program : NULL;
-}
 
 /* A path with plain words runs without a shell, so that the program itself is the main process. */
 static void command_read(struct command_line *line, const char *command, const char *user)
@@ -138,7 +33,7 @@ static void command_read(struct command_line *line, const char *command, const c
 	while (count < WORDS_MAX &&
 	       (line->argv[count] = strtok_r(count ? NULL : line->text, " \t", &rest)))
 		count++;
-	line->launch.trusted = program_read(line, command, user);
+	line->launch.trusted = command_program(command, user, line->program);
 	if (command[0] != '/' || count == WORDS_MAX || strpbrk(command, special))
 		memcpy(line->argv, (const char *[]){ "/bin/sh", "-c", command, NULL },
 		       4 * sizeof(char *));
@@ -165,15 +60,19 @@ static int service_validate(const struct keeper *keeper, const struct resource *
 		if (!commands[i])
 			continue;
 		command_read(&line, commands[i], resource->service.user);
-		/* The start judges what is not there yet. */
-		if (line.launch.trusted && (line.is_plain ? program_is_away(keeper, line.program)
-							  : access(line.program, F_OK)))
+		/* What is not there is for command_programs_check() to judge. */
+		if (line.launch.trusted && access(line.program, F_OK))
 			line.launch.trusted = NULL;
 		line.launch.argv = (const char *[]){ "/bin/sh", "-n", "-c", commands[i], NULL };
 		line.launch.is_quoted = 1;
 		if (launch_run(&line.launch, err))
 			return err->rc;
 	}
+	/* Last, because it changes the environment. */
+	for (size_t i = 0; i < 2; i++)
+		if (commands[i] &&
+		    command_programs_check(keeper, commands[i], resource->service.user, err))
+			return err->rc;
 	return 0;
 }
 

@@ -15,9 +15,8 @@
 
 #include "base/secret.h"
 #include "fence-agents/fencer/fence_conf_parse.h"
+#include "host/text_file.h"
 #include "host/trust.h"
-
-enum { FENCE_CONF_BYTES_MAX = 1024 * 1024 };
 
 /* The file's text; the caller wipes and frees it. */
 struct fence_conf_text {
@@ -29,32 +28,17 @@ struct fence_conf_text {
 static int fence_conf_read_fd(int fd, const char *path, struct fence_conf_text *text,
 			      struct err *err)
 {
-	size_t room;
-
 	if (fstat(fd, &text->st) != 0)
 		return err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
-	if (text->st.st_size > FENCE_CONF_BYTES_MAX)
-		return err_set(err, RC_CONFIG, "is this the cluster file?",
-			       "%s: %lld bytes, more than the %d a cluster file may have", path,
-			       (long long)text->st.st_size, FENCE_CONF_BYTES_MAX);
-	/* One byte more than it should have: a file that grows meanwhile is noticed. */
-	room = (size_t)text->st.st_size + 1;
-	text->data = malloc(room);
+	text->data = calloc(1, TEXT_FILE_BYTES_MAX + 1);
 	if (!text->data)
 		return err_set(err, RC_INTERNAL, NULL, "%s: out of memory", path);
-	while (text->size < room) {
-		ssize_t got = read(fd, text->data + text->size, room - text->size);
-
-		if (got < 0 && errno == EINTR)
-			continue;
-		if (got < 0)
-			return err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
-		if (got == 0)
-			return 0;
-		text->size += (size_t)got;
+	if (text_file_read(fd, path, LINES_SETTINGS, text->data, TEXT_FILE_BYTES_MAX + 1, err)) {
+		text->size = TEXT_FILE_BYTES_MAX + 1;
+		return err->rc;
 	}
-	return err_set(err, RC_INTERNAL, "try again", "%s: the file changed while it was read",
-		       path);
+	text->size = strlen(text->data);
+	return 0;
 }
 
 static int fence_conf_read(const char *path, struct fence_conf_text *text, struct err *err)

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cluster_conf.h"
 #include "base/hostlist.h"
 #include "base/nearest.h"
 #include "fence-agents/fencer/agent_quirks.h"
@@ -404,9 +405,9 @@ static int fence_yes_or_no(struct fence_parse *p, unsigned *line)
 		return fence_parse_fail_twice(p, 0, "this setting", *line);
 	*line = p->reader.line;
 	word = conf_word(&p->reader, 1);
-	if (strcmp(word, "yes") != 0 && strcmp(word, "no") != 0)
+	if (strcasecmp(word, "yes") != 0 && strcasecmp(word, "no") != 0)
 		return fence_parse_fail_word(p, 1, "expected yes or no");
-	return strcmp(word, "yes") == 0;
+	return strcasecmp(word, "yes") == 0;
 }
 
 static int fence_set_unlisted(struct fence_parse *p)
@@ -523,6 +524,12 @@ static int fence_check_foreign(struct fence_parse *p)
 		if (nearest_distance(name, names[i]) <= 2)
 			ours = 1;
 	}
+	/* Such as `password x` without FENCE_OPTION. The word may be a secret, so it is not shown. */
+	if (!ours && !conf_name_is_in_capitals(&p->reader) && !cluster_conf_is_setting(name))
+		return fence_parse_fail(
+			p, p->reader.line, conf_column(&p->reader, 0), "", nullptr,
+			"unknown name, expected one of those in holdfast.conf(5), or "
+			"FENCE_OPTION before an option of the agent");
 	if (!ours)
 		return 0;
 	near = nearest_find(name, names, FENCE_SETTINGS);

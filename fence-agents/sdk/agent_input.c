@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/lines.h"
 #include "fence-agents/sdk/agent_internal.h"
 
 /* ---- stdin ---- */
@@ -75,24 +76,29 @@ static void stdin_pair(struct fence_ctx *ctx, const char *name, const char *text
 		agent_value_set(ctx, value, text);
 }
 
+/* A name, or the start of a value that is no secret, may have been pasted from a document. */
+static int lookalikes_check(struct fence_ctx *ctx, unsigned number, const char *name,
+			    const char *text)
+{
+	const struct agent_value *value = agent_value_find(ctx, name);
+	const char *found = nullptr;
+
+	if (value && !(value->option.flags & FENCE_OPT_SECRET))
+		found = lookalike_name(text, strlen(text));
+	for (const char *c = name; *c && !found; c++)
+		found = lookalike_name(c, strnlen(c, 4));
+	return found ? err_set(&ctx->err, RC_CONFIG, "type plain blanks and quotes", "stdin:%u: %s",
+			       number, found)
+		     : 0;
+}
+
 void agent_input_lines(struct fence_ctx *ctx, char *text, size_t length)
 {
-	char *end = text + length;
+	if (lines_clean("stdin", text, &length, LINES_VERBATIM, &ctx->err))
+		return;
+	for (unsigned number = 1; text; number++) {
+		char *line = trim(strsep(&text, "\n")), *equals;
 
-	while (text < end) {
-		char *newline = memchr(text, '\n', (size_t)(end - text));
-		char *next = newline ? newline + 1 : end;
-		char *line, *equals;
-
-		if (newline)
-			*newline = '\0';
-		if (strlen(text) != (size_t)((newline ? newline : end) - text)) {
-			if (ctx->err.rc == 0)
-				err_set(&ctx->err, RC_CONFIG, "give name=value lines of text",
-					"stdin holds a NUL byte");
-			return;
-		}
-		line = trim(text);
 		equals = strchr(line, '=');
 		if (*line == '\0' || *line == '#') {
 			/* comment or empty */
@@ -106,9 +112,10 @@ void agent_input_lines(struct fence_ctx *ctx, char *text, size_t length)
 			/* "name = value": blanks belong to the sign; "name= value": to the value. */
 			while (spaced && isspace((unsigned char)*value))
 				value++;
-			stdin_pair(ctx, trim(line), unquote(value));
+			if (lookalikes_check(ctx, number, trim(line), value))
+				return;
+			stdin_pair(ctx, line, unquote(value));
 		}
-		text = next;
 	}
 }
 

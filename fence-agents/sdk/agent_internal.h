@@ -144,6 +144,9 @@ void agent_input_lines(struct fence_ctx *ctx, char *text, size_t length);
 /* agent_secret.c */
 int agent_secrets_load(struct fence_ctx *ctx);
 
+/* If `rc` is a failed login, append to `text` which secrets have stray blanks. */
+void agent_secrets_explain(const struct fence_ctx *ctx, int rc, char *text, size_t size);
+
 /* agent_action.c */
 const struct agent_action *agent_action_find(const struct fence_agent *agent, const char *name);
 /* The actions of this agent in the order of its manual; NULL after the last. */

@@ -69,6 +69,7 @@ int fence_fail(struct fence_ctx *ctx, int rc, const char *next, const char *fmt,
 	va_end(ap);
 	if (password_is_missing(ctx, rc, text, sizeof text))
 		next = "give password= or password_file=";
+	agent_secrets_explain(ctx, rc, text, sizeof text);
 	fence_debug(ctx, "failed (%s): %s", rc_word(rc), text);
 	return err_set(&ctx->err, rc, next, "%s", text);
 }
@@ -440,13 +441,15 @@ static const char *state_shout(enum power_state state)
 static void text_list(struct fence_ctx *ctx)
 {
 	int with_state = ctx->action->id == AGENT_LIST_STATUS;
+	const struct agent_value *given = agent_value_find(ctx, "separator");
+	const char *separator = given && given->text ? given->text : ",";
 
 	for (size_t i = 0; i < ctx->plugs_count; i++) {
 		struct agent_plug_report *report = &ctx->plugs[i];
 
 		text_tame(report->plug);
-		printf("%s,%s%s%s\n", report->plug, report->alias ? report->alias : "",
-		       with_state ? "," : "", with_state ? state_shout(report->state) : "");
+		printf("%s%s%s%s%s\n", report->plug, separator, report->alias ? report->alias : "",
+		       with_state ? separator : "", with_state ? state_shout(report->state) : "");
 	}
 	if (!ctx->agent->list)
 		puts("N/A");

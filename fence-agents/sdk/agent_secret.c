@@ -7,7 +7,7 @@
  *
  * A secret lives in option values only, which agent_options_free() wipes. Core dumps are off and
  * the process is closed to debuggers of the same user. The program named by an X_script gets
- * no arguments, no stdin, and ends with its process group when login_timeout is over.
+ * no shell and no stdin, and ends with its process group when login_timeout is over.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -19,8 +19,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/secret.h"
 #include "fence-agents/sdk/agent_internal.h"
 #include "host/clock.h"
+#include "host/executable.h"
+#include "host/text_file.h"
 #include "host/trust.h"
 
 void fence_wipe(void *memory, size_t bytes)
@@ -29,13 +32,9 @@ void fence_wipe(void *memory, size_t bytes)
 }
 
 /* The first line of what was read becomes the secret. `source` is the option that named it. */
-static int secret_take(struct fence_ctx *ctx, struct agent_value *secret, char *text, size_t length,
+static int secret_take(struct fence_ctx *ctx, struct agent_value *secret, char *text,
 		       const char *source)
 {
-	text[length] = '\0';
-	if (strlen(text) != length)
-		return err_set(&ctx->err, RC_CONFIG, "it must give one line of text",
-			       "%s gave a NUL byte", source);
 	text[strcspn(text, "\r\n")] = '\0';
 	if (!*text)
 		return err_set(&ctx->err, RC_CONFIG, "put it on the first line",
@@ -43,7 +42,7 @@ static int secret_take(struct fence_ctx *ctx, struct agent_value *secret, char *
 	return agent_value_set(ctx, secret, text);
 }
 
-/* The error of host/trust, with the option that led to it. */
+/* An error about a file, with the option that led to it. */
 static int distrusted(struct fence_ctx *ctx, const char *source, const struct err *err)
 {
 	return err_set(&ctx->err, RC_CONFIG, err->next[0] ? err->next : "check the path", "%s=%s",
@@ -54,24 +53,17 @@ static int secret_from_file(struct fence_ctx *ctx, struct agent_value *secret, c
 			    const char *path)
 {
 	char text[AGENT_SECRET_MAX_BYTES + 1];
-	ssize_t length;
 	struct err err = { 0 };
-	int rc, fd = trust_open(path, TRUST_SECRET, &err);
+	const int rc = text_file_load(path, TRUST_SECRET, LINES_VERBATIM, text, sizeof text, &err)
+			       ? distrusted(ctx, source, &err)
+			       : secret_take(ctx, secret, text, source);
 
-	if (fd < 0)
-		return distrusted(ctx, source, &err);
-	length = read(fd, text, AGENT_SECRET_MAX_BYTES);
-	rc = length < 0 ? err_set(&ctx->err, RC_CONFIG, "check the path", "%s=%s: %s", source, path,
-				  strerror(errno))
-			: secret_take(ctx, secret, text, (size_t)length, source);
 	fence_wipe(text, sizeof text);
-	close(fd);
 	return rc;
 }
 
-static int script_spawn(const char *path, int out, pid_t *pid)
+static int script_spawn(char *const argv[], int out, pid_t *pid)
 {
-	char *const argv[] = { (char *)path, NULL };
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attr;
 	sigset_t defaults;
@@ -86,7 +78,7 @@ static int script_spawn(const char *path, int out, pid_t *pid)
 	posix_spawnattr_setsigdefault(&attr, &defaults);
 	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF);
 	posix_spawnattr_setpgroup(&attr, 0);
-	rc = posix_spawn(pid, path, &files, &attr, argv, environ);
+	rc = posix_spawn(pid, argv[0], &files, &attr, argv, environ);
 	posix_spawn_file_actions_destroy(&files);
 	posix_spawnattr_destroy(&attr);
 	return rc;
@@ -136,29 +128,54 @@ static int script_reap(struct fence_ctx *ctx, pid_t pid)
 	return status;
 }
 
-static int secret_from_script(struct fence_ctx *ctx, struct agent_value *secret, const char *source,
-			      const char *path)
+constexpr size_t SCRIPT_WORDS_MAX = 32;
+
+/* Split at blanks, unless the whole command names a file. False: it has too many words. */
+static bool script_split(char *command, char *argv[SCRIPT_WORDS_MAX + 1])
 {
+	char *rest;
+
+	argv[0] = command;
+	argv[1] = nullptr;
+	if (access(command, F_OK) == 0 || !strtok_r(command, " \t", &rest))
+		return true;
+	for (size_t i = 1; i <= SCRIPT_WORDS_MAX; i++) {
+		argv[i] = strtok_r(nullptr, " \t", &rest);
+		if (!argv[i])
+			return true;
+	}
+	return false;
+}
+
+static int secret_from_script(struct fence_ctx *ctx, struct agent_value *secret, const char *source,
+			      const char *command)
+{
+	char *const path = strdupa(command), *argv[SCRIPT_WORDS_MAX + 1];
 	char text[AGENT_SECRET_MAX_BYTES + 1];
 	int pipes[2], spawned, status, saved_errno, rc;
 	struct err err = { 0 };
 	ssize_t length;
 	pid_t pid;
 
+	if (!script_split(path, argv))
+		return err_set(&ctx->err, RC_CONFIG, "move the arguments into a script",
+			       "%s=%s has more than %zu words", source, path, SCRIPT_WORDS_MAX);
 	if (trust_check(path, TRUST_PROGRAM, &err) != 0)
 		return distrusted(ctx, source, &err);
 	if (pipe2(pipes, O_CLOEXEC) != 0)
 		return err_set(&ctx->err, RC_INTERNAL, "free some file descriptors", "pipe: %s",
 			       strerror(errno));
 	agent_step_begin(ctx, "running the program for a secret", "login_timeout");
-	spawned = script_spawn(path, pipes[1], &pid);
+	spawned = script_spawn(argv, pipes[1], &pid);
 	close(pipes[1]);
 	if (spawned != 0) {
 		close(pipes[0]);
+		if (executable_check(path, &err))
+			return distrusted(ctx, source, &err);
 		return err_set(&ctx->err, RC_CONFIG, "is it executable?", "%s=%s: %s", source, path,
 			       strerror(spawned));
 	}
-	length = read_until(ctx, pipes[0], text, AGENT_SECRET_MAX_BYTES);
+	length = read_until(ctx, pipes[0], text, sizeof text);
 	saved_errno = errno;
 	if (length < 0)
 		kill(-pid, SIGKILL);
@@ -172,13 +189,20 @@ static int secret_from_script(struct fence_ctx *ctx, struct agent_value *secret,
 	else if (length < 0)
 		rc = err_set(&ctx->err, RC_INTERNAL, "run it by hand to see why", "%s=%s: %s",
 			     source, path, strerror(saved_errno));
+	else if (length > AGENT_SECRET_MAX_BYTES)
+		rc = err_set(&ctx->err, RC_CONFIG, "it must print only the secret",
+			     "%s=%s printed more than %d bytes", source, path,
+			     AGENT_SECRET_MAX_BYTES);
 	else if (!WIFEXITED(status) || WEXITSTATUS(status) != 0)
 		rc = err_set(&ctx->err, RC_CONFIG, "run it by hand to see why",
 			     "%s=%s failed (%s %d)", source, path,
 			     WIFEXITED(status) ? "exit status" : "signal",
 			     WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+	else if (lines_clean("its output", text, &(size_t){ (size_t)length }, LINES_VERBATIM, &err))
+		rc = err_set(&ctx->err, RC_CONFIG, "it must print one line of UTF-8 text",
+			     "%s=%s: %s", source, path, err.text);
 	else
-		rc = secret_take(ctx, secret, text, (size_t)length, source);
+		rc = secret_take(ctx, secret, text, source);
 	fence_wipe(text, sizeof text);
 	return rc;
 }
@@ -196,6 +220,29 @@ static const char *source_find(const struct fence_ctx *ctx, const struct agent_v
 		return NULL;
 	*source = value->option.name;
 	return value->text;
+}
+
+void agent_secrets_explain(const struct fence_ctx *ctx, int rc, char *text, size_t size)
+{
+	for (size_t i = 0; i < ctx->values_count; i++) {
+		const struct agent_value *secret = &ctx->values[i];
+		const char *name = secret->option.name, *source = name, *path, *stray;
+		/* A device ignores a request with the wrong SNMP community. */
+		const bool may_be_cause = rc == RC_AUTH ||
+					  (rc == RC_UNREACHABLE && strstr(name, "community"));
+		const size_t used = strlen(text);
+
+		if (!(secret->option.flags & FENCE_OPT_SECRET) || !secret->text || !may_be_cause)
+			continue;
+		stray = secret_stray_character(secret->text);
+		/* The arguments of a script are not shown. */
+		path = source_find(ctx, secret, "script", &source)
+			       ? nullptr
+			       : source_find(ctx, secret, "file", &source);
+		if (stray)
+			snprintf(text + used, size - used, "; the secret from %s=%s %s", source,
+				 path ? path : "", stray);
+	}
 }
 
 /* X_script beats X_file beats X. */

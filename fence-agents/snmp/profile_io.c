@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/nearest.h"
+#include "host/text_file.h"
 #include "host/trust.h"
 
 enum {
@@ -61,7 +62,7 @@ static int file_read(const char *path, char *text, size_t *length, struct err *e
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	struct stat st;
-	size_t got = 0;
+	int rc;
 
 	if (fd < 0)
 		return err_set(err, RC_CONFIG, "check device=", "%s: %s", path, strerror(errno));
@@ -69,19 +70,10 @@ static int file_read(const char *path, char *text, size_t *length, struct err *e
 		close(fd);
 		return err_set(err, RC_CONFIG, "check device=", "%s: not a file", path);
 	}
-	while (got <= PROFILE_BYTES_MAX) {
-		ssize_t n = read(fd, text + got, PROFILE_BYTES_MAX + 1 - got);
-
-		if (n <= 0)
-			break;
-		got += (size_t)n;
-	}
+	rc = text_file_read(fd, path, LINES_SETTINGS, text, PROFILE_BYTES_MAX + 1, err);
 	close(fd);
-	*length = got;
-	if (got > PROFILE_BYTES_MAX)
-		return err_set(err, RC_CONFIG, NULL, "%s: longer than %d bytes", path,
-			       PROFILE_BYTES_MAX);
-	return 0;
+	*length = rc ? 0 : strlen(text);
+	return rc;
 }
 
 /* ---- files that were read beforehand ---- */
@@ -281,7 +273,8 @@ int profile_load_named(const char *folder, const char *name, struct profile *pro
 		return profile_load(name, profile, err);
 	if (snprintf(path, sizeof path, "%s/%s.conf", folder, name) >= (int)sizeof path)
 		return err_set(err, RC_CONFIG,
-			       "check device=", "the name of the profile is too long");
+			       "check device=", "the path of the profile is longer than %zu bytes",
+			       sizeof path - 1);
 	if (!file_exists(path))
 		return name_unknown(folder, name, err);
 	return profile_load(path, profile, err);

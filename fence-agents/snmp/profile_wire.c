@@ -56,7 +56,7 @@ static int fault_at(struct reading *r, size_t i, size_t offset, const char *prob
 static int word_find(const char *const *words, const char *word)
 {
 	for (int i = 0; words[i]; i++)
-		if (strcmp(words[i], word) == 0)
+		if (strcasecmp(words[i], word) == 0)
 			return i;
 	return -1;
 }
@@ -67,8 +67,10 @@ static int text_take(struct reading *r, size_t i, char *out, size_t size)
 
 	if (!*word)
 		return fault_at(r, i, 0, "is empty", "some text");
-	if (strlen(word) >= size)
-		return fault_at(r, i, 0, "is too long", "a shorter text");
+	if (strlen(word) >= size) {
+		snprintf(r->fault->limit, sizeof r->fault->limit, "at most %zu bytes", size - 1);
+		return fault_at(r, i, 0, "is too long", r->fault->limit);
+	}
 	memcpy(out, word, strlen(word) + 1);
 	return 0;
 }
@@ -117,11 +119,11 @@ static int command_take(struct reading *r, struct profile_command *command)
 
 	if (rc)
 		return rc;
-	if (strcmp(type, "string") == 0) {
+	if (strcasecmp(type, "string") == 0) {
 		command->is_string = 1;
 		return text_take(r, 3, command->text, sizeof command->text);
 	}
-	if (strcmp(type, "integer") != 0)
+	if (strcasecmp(type, "integer") != 0)
 		return fault_at(r, 2, 0, "is no type", "integer or string");
 	if (!profile_number(value, strlen(value), &command->number) ||
 	    command->number < INT32_MIN || command->number > INT32_MAX)

@@ -6,6 +6,7 @@
  * large, a walk may have a hundred thousand objects.
  */
 #include "fence-agents/snmp/walk_io.h"
+#include "base/lines.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -147,24 +148,23 @@ static int row_add(struct walk *walk, const struct oid *oid, const char *line, s
 
 static int rows_read(struct walk *walk, const char *path, size_t length, struct err *err)
 {
-	const char *p = walk->text, *end = p + length;
-	unsigned line = 0;
+	struct lines lines = { .data = walk->text, .size = length };
 
-	while (p < end) {
-		const char *stop = memchr(p, '\n', (size_t)(end - p));
-		size_t bytes = (size_t)((stop ? stop : end) - p);
-		const char *problem = "longer than a line may be";
+	for (struct line line; lines_next(&lines, &line);) {
+		const char *problem;
 		struct snmp_var var;
-		int rc;
 
-		line++;
-		rc = bytes > WALK_LINE_MAX ? RC_CONFIG
-					   : snmprec_line_read(p, bytes, &var, &problem);
+		if (line.size > WALK_LINE_MAX)
+			return err_set(err, RC_CONFIG, NULL,
+				       "%s:%u: longer than a line may be: at most %d bytes", path,
+				       lines.number, WALK_LINE_MAX);
+		const int rc = snmprec_line_read(line.data, line.size, &var, &problem);
+
 		if (rc < 0)
-			return err_set(err, RC_CONFIG, NULL, "%s:%u: %s", path, line, problem);
-		if (rc == 1 && row_add(walk, &var.oid, p, bytes))
+			return err_set(err, RC_CONFIG, NULL, "%s:%u: %s", path, lines.number,
+				       problem);
+		if (rc == 1 && row_add(walk, &var.oid, line.data, line.size))
 			return err_set(err, RC_INTERNAL, NULL, "out of memory");
-		p += bytes + 1;
 	}
 	return 0;
 }

@@ -14,6 +14,7 @@
 
 #include "base/conf.h"
 #include "base/text.h"
+#include "host/text_file.h"
 #include "host/trust.h"
 
 #define SCHEME "iscsi://"
@@ -114,7 +115,8 @@ static int parse_user(const char *text, size_t bytes, const char *name, struct i
 			       "%s: has a password in its URL, where all who list processes see it",
 			       name);
 	if (copy_part(parsed->user, sizeof parsed->user, text, bytes) != 0)
-		return err_set(err, RC_CONFIG, SYNTAX, "%s: user is empty or too long", name);
+		return err_set(err, RC_CONFIG, SYNTAX, "%s: user is empty or longer than %zu bytes",
+			       name, sizeof parsed->user - 1);
 	return 0;
 }
 
@@ -138,8 +140,9 @@ int iscsi_url_parse(const char *url, const char *name, struct iscsi_lun *parsed,
 		return err_set(err, RC_CONFIG, SYNTAX, "%s: has no host or no valid port", name);
 	if (copy_part(parsed->target, sizeof parsed->target, target + 1,
 		      (size_t)(lun - target - 1)) != 0)
-		return err_set(err, RC_CONFIG, SYNTAX, "%s: target name is empty or too long",
-			       name);
+		return err_set(err, RC_CONFIG, SYNTAX,
+			       "%s: target name is empty or longer than %zu bytes", name,
+			       sizeof parsed->target - 1);
 	if (parse_number(lun + 1, strlen(lun + 1), ISCSI_LUN_MAX, &number) != 0)
 		return err_set(err, RC_CONFIG, SYNTAX, "%s: LUN is not a number up to %d", name,
 			       ISCSI_LUN_MAX);
@@ -154,25 +157,6 @@ void iscsi_url_wipe(struct iscsi_lun *parsed)
 }
 
 /* ---- files ---- */
-
-/* Read a whole small file. Returns its length, or a negative errno. */
-static ssize_t file_slurp(int fd, char *buffer, size_t size)
-{
-	size_t at = 0;
-
-	while (at < size) {
-		ssize_t got = read(fd, buffer + at, size - at);
-
-		if (got < 0 && errno == EINTR)
-			continue;
-		if (got < 0)
-			return -errno;
-		if (got == 0)
-			return (ssize_t)at;
-		at += (size_t)got;
-	}
-	return -EFBIG;
-}
 
 static int is_our_secret(const struct conf_reader *reader, const struct iscsi_lun *parsed)
 {
@@ -219,8 +203,9 @@ static int secret_search(struct conf_reader *reader, struct iscsi_lun *parsed, c
 			return secret_take(reader, parsed) == 0
 				       ? 1
 				       : err_set(err, RC_CONFIG, NULL,
-						 "%s:%u: user or password is empty or too long",
-						 file, reader->line);
+						 "%s:%u: user or password is empty or longer than "
+						 "%zu bytes",
+						 file, reader->line, sizeof parsed->password - 1);
 	}
 	if (rc < 0)
 		return err_set(err, RC_CONFIG, NULL, "%s:%u:%u: %s", file, fault.line, fault.column,
@@ -233,19 +218,16 @@ static int secret_read(struct iscsi_lun *parsed, const char *name, const char *f
 {
 	struct conf_reader *reader = malloc(sizeof *reader);
 	char *text = malloc(FILE_BYTES_MAX);
-	ssize_t bytes;
 	int rc;
 
 	if (!reader || !text) {
 		rc = err_set(err, RC_INTERNAL, NULL, "out of memory");
 		goto out;
 	}
-	bytes = file_slurp(fd, text, FILE_BYTES_MAX);
-	if (bytes < 0) {
-		rc = err_set(err, RC_CONFIG, NULL, "%s: %s", file, strerror((int)-bytes));
+	rc = text_file_read(fd, file, LINES_SETTINGS, text, FILE_BYTES_MAX, err);
+	if (rc)
 		goto out;
-	}
-	conf_reader_init(reader, text, (size_t)bytes);
+	conf_reader_init(reader, text, strlen(text));
 	rc = secret_search(reader, parsed, file, err);
 	conf_reader_wipe(reader);
 	if (rc == 0)

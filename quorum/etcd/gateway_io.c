@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/secret.h"
 #include "host/json.h"
+#include "host/text_file.h"
 #include "host/trust.h"
 #include "quorum/etcd/etcd.h"
 
@@ -68,8 +70,13 @@ static json_t *body_judge(struct err *err)
 		return answer;
 	is_auth = status == 400 || status == 401 || status == 403 ||
 		  (answer && strstr(said, "auth"));
+	const char *stray = secret_stray_character(member_text(gateway.login, "password"));
+	char check[sizeof err->next] = "check ETCD_USER, its password and its role";
+
+	if (stray)
+		snprintf(check, sizeof check, "check ETCD_PASSWORD_FILE: the password %s", stray);
 	err_set(err, is_auth ? RC_AUTH : RC_PROTOCOL,
-		is_auth		? "check ETCD_USER, its password and its role"
+		is_auth		? check
 		: status == 404 ? "let etcd serve JSON: enable-grpc-gateway: true"
 				: "see etcdctl endpoint health",
 		"%s: HTTP %ld: %.*s", gateway.urls[gateway.at], status, (int)gateway.body_bytes,
@@ -195,19 +202,13 @@ unsigned gateway_urls(void)
 static char *text_load(const char *path, enum trust kind, struct err *err)
 {
 	static char text[FILE_BYTES_MAX];
-	int fd = trust_open(path, kind, err);
-	ssize_t bytes;
 
-	if (fd < 0)
+	if (text_file_load(path, kind, LINES_VERBATIM, text, sizeof text, err))
 		return NULL;
-	bytes = read(fd, text, sizeof text);
-	close(fd);
-	if (bytes <= 0 || bytes == sizeof text) {
-		err_set(err, RC_CONFIG, "check the file",
-			"%s: is empty, too long, or cannot be read", path);
+	if (!text[0]) {
+		err_set(err, RC_CONFIG, "check the file", "%s: is empty", path);
 		return NULL;
 	}
-	text[bytes] = '\0';
 	return text;
 }
 
@@ -234,7 +235,7 @@ static int login_set(const struct gateway_config *config, struct err *err)
 	if (!password)
 		return err->rc;
 	gateway.login = json_pack("{s:s, s:s%}", "name", config->user, "password", password,
-				  strcspn(password, "\r\n"));
+				  strcspn(password, "\n"));
 	return gateway.login ? 0
 			     : err_set(err, RC_CONFIG, "check the file", "%s: is not UTF-8",
 				       config->password_file);

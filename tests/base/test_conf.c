@@ -76,6 +76,10 @@ static void test_words(void **)
 		{ "A \"\\\"\\\\\"\n", "1: A@1 [\"\\]@3 end@9\n" },
 		{ "A b\\c\n", "1: A@1 [b\\c]@3 end@6\n" },
 		{ "A \"b\tc\"\n", "1: A@1 [b\tc]@3 end@8\n" },
+		{ "Node_name x\n", "1: NODE_NAME@1 [x]@11 end@12\n" },
+		{ "\ufeffA b # \x1b\xff\n# \x01\n", "1: A@1 [b]@3 end@4\n" },
+		/* As it may stand in a stored configuration. */
+		{ "A \u201cb\n", "1: A@1 [\u201cb]@3 end@7\n" },
 		{ "A2_B x\n", "1: A2_B@1 [x]@6 end@7\n" },
 		{ "A k\xc3\xa4se\n", "1: A@1 [k\xc3\xa4se]@3 end@8\n" },
 		{ "A b\n\n# x\n B c\n", "1: A@1 [b]@3 end@4\n4: B@2 [c]@4 end@5\n" },
@@ -85,9 +89,7 @@ static void test_words(void **)
 		assert_reads(cases[i].data, cases[i].wanted);
 }
 
-#define NOT_A_NAME                                                                                 \
-	": this is not a name, expected a NAME in capitals (A-Z, 0-9, _), a blank, then its "      \
-	"value\n"
+#define NOT_A_NAME ": this is not a name, expected a name, a blank, then its value\n"
 
 static void test_faults(void **)
 {
@@ -97,11 +99,10 @@ static void test_faults(void **)
 		{ "NAME\n", "1:5: NAME: no value, expected a value behind the name\n" },
 		{ "NAME", "1:5: NAME: no value, expected a value behind the name\n" },
 		{ "NAME  # x\n", "1:5: NAME: no value, expected a value behind the name\n" },
-		{ "node x\n", "1:1: node" NOT_A_NAME },
 		{ "A b\n  password=hunter2\n", "1: A@1 [b]@3 end@4\n2:3: password" NOT_A_NAME },
 		{ "PASSWORD=hunter2 x\n", "1:1: PASSWORD" NOT_A_NAME },
 		{ "\"hunter2\" x\n", "1:1: " NOT_A_NAME },
-		{ "hunter2\n", "1:1: " NOT_A_NAME },
+		{ "hunter2\n", "1:8: : no value, expected a value behind the name\n" },
 		{ "2A x\n", "1:1: 2A" NOT_A_NAME },
 		{ "_A x\n", "1:1: _A" NOT_A_NAME },
 		{ "A \"hunter2\n",
@@ -125,8 +126,6 @@ static void test_faults(void **)
 		  "1:4: \\x0d: control character, expected printable text, blanks and tabs\n" },
 		{ "A b\x7f\n",
 		  "1:4: \\x7f: control character, expected printable text, blanks and tabs\n" },
-		{ "# c \x1b[31m\n",
-		  "1:5: \\x1b: control character, expected printable text, blanks and tabs\n" },
 	};
 
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
@@ -201,7 +200,7 @@ static void test_quote(void **)
 		{ "a\\b", "a\\b" },	{ "a \\b", "\"a \\\\b\"" },
 		{ "a\tb", "\"a\tb\"" }, { "k\xc3\xa4se", "k\xc3\xa4se" },
 		{ "a\nb", NULL },	{ "a\rb", NULL },
-		{ "\x7f", NULL },
+		{ "\x7f", NULL },	{ "\u201ca", "\"\u201ca\"" },
 	};
 	char out[64], small[4];
 

@@ -98,7 +98,7 @@ teardown_file() { box_down; }
 	[[ $output == *"belongs to another user"* ]]
 	cp -p "$T/open" "$T/open$"
 	run -1 validate 'service_name s' "service_cmd $T/open$"
-	validate 'pev_home /not/yet' 'service_name s' 'service_cmd $PEV_HOME/made'
+	run -1 validate 'pev_home /not/yet' 'service_name s' 'service_cmd $PEV_HOME/made'
 	validate 'service_name s' 'service_cmd /bin/true$1'
 	validate 'pev_home /bin' 'service_name s' 'service_cmd $PEV_HOME/true'
 	validate 'service_name s' 'service_cmd /$(echo bin)/true'
@@ -108,6 +108,49 @@ teardown_file() { box_down; }
 	printf '#! /no/ksh -p\n' | install /dev/stdin "$T/ksh"
 	run -1 validate "external_script $T/ksh"
 	[[ $output == *"$T/ksh: its interpreter /no/ksh: No such file or directory; install it on each node" ]]
+}
+
+@test "a missing program is found however its path is written" {
+	local command
+	for command in "'$T/lost' -x" lost ./lost '$PEV_HOME/lost' '$UNSET/lost' 'env A=1 lost' '/usr/bin/env -u A lost' \
+		'exec nice -n 5 timeout 9 lost' "/bin/sh -e $T/lost" "bash -c 'exec lost'" "cd $T && ./lost" \
+		'export A; umask 077; lost' 'true | lost' 'PATH=/lost sleep 1' '>/dev/null lost'; do
+		run -1 validate "pev_home $T" 'service_name s' "service_cmd $command" 'service_user root'
+		[[ $output == *@(lost: No such file|is in no directory of PATH)* ]]
+	done
+	run -1 validate "${SLEEPER[@]}" 'service_ready_cmd lost'
+	script there
+	for command in 'sleep 1' "cd $T && ./there" "PATH=$T there" "nice -n 5 sh $T/there" 'env --chdir=/bin ./true' \
+		'! false' 'f() { true; }; f' "bash -c 'shopt -s extglob; ((1))'" '[ -e / ] && sleep 1' \
+		'while true; do lost; done' 'true || lost' ". $T/there; lost" "cp /bin/true $T/new && $T/new" '$PEV_NICE true lost'; do
+		validate 'pev_nice nice -n 5' 'service_name s' "service_cmd $command"
+	done
+	validate 'fs_name later' 'fs_directory /run/later' 'fs_type tmpfs' 'service_name s' 'service_cmd cd /run/later; sh ./x'
+}
+
+@test "a script that Linux cannot run is refused with the cause" {
+	local row
+	for row in 'CRLF:#!/bin/sh\r\ntrue\r\n' 'byte order mark:\xef\xbb\xbf#!/bin/sh\n' 'UTF-16:\xff\xfe#\0!\0' 'is empty:' \
+		'interpreter lost:#!/usr/bin/env lost\n'; do
+		printf %b "${row#*:}" | install /dev/stdin "$T/bad"
+		run -1 validate "run_script $T/bad"
+		[[ $output == *"$T/bad"*"${row%%:*}"* ]]
+		run -1 validate 'service_name s' "service_cmd $T/bad"
+		[[ $output == *"$T/bad"*"${row%%:*}"* ]]
+	done
+}
+
+@test "a control script with a byte order mark and CRLF runs like any other" {
+	local shell
+	for shell in bash ksh; do
+		printf '%b\r\n' "\xef\xbb\xbf#!/bin/$shell" '# M\xfcller\0' 'WORD=up' 'function customer_defined_run_cmds' '{' \
+			"echo \$WORD >>$T/trace" '}' 'function customer_defined_halt_cmds' '{' "echo down >>$T/trace" '}' >"$T/control"
+		validate "customer_script $T/control"
+		start "customer_script $T/control"
+		await 'running*'
+		halt
+	done
+	trace_is up,down,up,down
 }
 
 @test "an external script has the functions and variables of Serviceguard" {

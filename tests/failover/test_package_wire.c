@@ -391,7 +391,9 @@ static void sgconf_is_written_out(void **)
 
 static void other_scripts_are_simply_run(void **)
 {
-	assert_int_equal(merge("cmrunserv b /b" CUSTOMER), 0);
+	assert_int_equal(merge("cmrunserv b /b" CUSTOMER "customer_defined_run_cmds"), 0);
+	assert_int_equal(merge("IP[0]=10.0.0.9\n. /opt/common.sh"), 0);
+	assert_int_equal(merge("IP=10.0.0.9 /opt/start"), 0);
 	assert_int_equal(merge("IP[0]=10.0.0.9\ncmmodnet -a -i ${IP[0]} 10.0.0.0"), 0);
 }
 
@@ -421,6 +423,43 @@ static void no_array_is_guessed_or_dropped(void **)
 	assert_int_equal(merge("VG[0]=v" CUSTOMER "\n# it's IP[0]=x\nFS_MOUNT_OPT[$F]=x; RLV[0]=x\n"
 			       "echo \"set IP[0]=x\" ${IP[0]} # LV[0]=x\n[ x = FS[0] ]; IP=$(x)"),
 			 1);
+}
+
+static void mistakes_in_a_script_are_named(void **)
+{
+	static const char *const cases[][2] = {
+		{ "\nIP[0]= 10.0.0.9" CUSTOMER, "/s:2: IP[0]: a blank outside quotes" },
+		{ "\nexport IP[0]= 10.0.0.9" CUSTOMER, "/s:2: IP[0]: a blank outside quotes" },
+		{ "\nIP[0]= 10.0.0.9\ncmmodnet ${IP[0]}", "/s:2: IP[0]: a blank outside quotes" },
+		{ "SERVICE_NAME=b\nSERVICE_CMD[0]=/b -x" CUSTOMER,
+		  "/s:2: SERVICE_CMD[0]: a blank" },
+		{ "VG=v\nFS_UMOUNT_COUNT= 3" CUSTOMER, "/s:2: FS_UMOUNT_COUNT: a blank" },
+		{ "D= /o\nVG[0]=$D" CUSTOMER, "/s:2: VG[0]: cannot be known" },
+		{ "\nIP[1] = 10.0.0.9" CUSTOMER, "/s:2: IP[1]: a blank before =" },
+		{ "\nIP [1]=10.0.0.9" CUSTOMER, "/s:2: IP[1]: a blank before =" },
+		{ "\nIP[ 1 ]=10.0.0.9" CUSTOMER, "/s:2: IP[1]: a blank before =" },
+		{ "\nIP[0]=\"10.0.0.9" CUSTOMER, "/s:2: IP[0]: a quote is never closed" },
+		{ "\nIP[256]=10.0.0.9" CUSTOMER, "/s:2: IP[256]: the highest index is 255" },
+		{ "VG=v\nVG[0]+=2" CUSTOMER, "/s:2: VG[0]: cannot be known" },
+		{ "VG[0]=v\nVG[0]=w" CUSTOMER, "/s:2: VG[0]: replaces the value of line 1" },
+		{ "LV[0]=/dev/a; FS[0]=/a\nFS[1]=/b" CUSTOMER, "/s:2: FS[1]: there is no LV[1]" },
+		{ "VG=v\nSERVICE_CMD[1]=b" CUSTOMER, "there is no SERVICE_NAME[1]" },
+		{ "\nip[0]=10.0.0.9" CUSTOMER, "/s:2: ip[0]: nothing uses this array" },
+		{ "VG=v\nSERVICE_NAMES[0]=b" CUSTOMER, "/s:2: SERVICE_NAMES[0]: nothing uses" },
+		{ ". /etc/cmcluster.conf\nIP[0]=10.0.0.9", "/s:2: IP[0]: nothing uses this array" },
+		{ "", "/s: is empty" },
+		{ "#!/bin/sh\n# to do\nA=1\n", "/s: is empty" },
+	};
+	struct cluster_ignored ignored[CONTROL_SCRIPT_IGNORED_MAX];
+
+	for (size_t i = 0; i < COUNT(cases); i++)
+		refused(merge(cases[i][0]), cases[i][1]);
+	assert_int_equal(merge("VG[0]=; VG[0]=v; export A=1 B; fs[0]=x; y ${fs[0]}" CUSTOMER), 1);
+	/* Run whole, it would only define the function. */
+	assert_int_equal(merge(CUSTOMER), 1);
+	assert_int_equal(control_script_ignored("VG=v\nSUBNET[1]=10.0.0.0", ignored), 1);
+	assert_string_equal(ignored[0].name, "SUBNET");
+	assert_int_equal(ignored[0].line, 2);
 }
 
 static void edits_are_judged(void **)
@@ -510,6 +549,7 @@ int main(void)
 		cmocka_unit_test(sgconf_is_written_out),
 		cmocka_unit_test(other_scripts_are_simply_run),
 		cmocka_unit_test(no_array_is_guessed_or_dropped),
+		cmocka_unit_test(mistakes_in_a_script_are_named),
 		cmocka_unit_test(edits_are_judged),
 	};
 

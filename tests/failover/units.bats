@@ -212,7 +212,7 @@ teardown_file() {
 	run -1 validate 'systemd_unit carrier'
 	[[ $output == *'container of boxed.service'* ]]
 	unit composed Type=oneshot RemainAfterExit=yes 'ExecStartPre=/usr/bin/docker compose up -d' 'ExecStop=/usr/bin/docker compose down'
-	validate 'service_name t' 'service_cmd "docker wait app"' 'service_name u' 'service_cmd "runner --user docker run"'
+	validate 'service_name t' 'service_cmd "echo docker wait app"' 'service_name u' 'service_cmd "echo --user docker run"'
 	run -1 validate 'agent_name a' 'agent_type ocf:heartbeat:docker' 'agent_parameter run_opts --restart=always'
 	[[ $output == *'use agent_restart'* ]]
 	run -1 validate 'agent_name a' 'agent_type ocf:heartbeat:podman' 'agent_parameter reuse yes'

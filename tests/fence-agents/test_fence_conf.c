@@ -440,7 +440,7 @@ static void test_odd_files(void **)
 	memset(big, '\n', sizeof big);
 	file_write(big, sizeof big, 0600);
 	assert_int_equal(file_load(&err), RC_CONFIG);
-	assert_non_null(strstr(err.text, "more than the 1048576"));
+	assert_non_null(strstr(err.text, "longer than 1048576"));
 	file_write(big, sizeof big - 1, 0600);
 	assert_int_equal(file_load(&err), 0);
 	file_write("", 0, 0600);

@@ -70,6 +70,24 @@ static void check_lexer(const char *data, size_t size)
 	}
 }
 
+/* A text that was accepted has no NUL, and a second cleaning changes nothing. */
+static void check_cleaning(const uint8_t *data, size_t size, enum line_syntax syntax)
+{
+	char *text = calloc(1, size + 1);
+	struct err err;
+
+	assert(text);
+	memcpy(text, data, size);
+	if (lines_clean("f", text, &size, syntax, &err) == 0) {
+		const size_t cleaned = size;
+
+		assert(strlen(text) == size);
+		lines_clean("f", text, &size, syntax, &err);
+		assert(size == cleaned);
+	}
+	free(text);
+}
+
 static void check_conf(const struct fence_conf *conf)
 {
 	for (size_t i = 0; i < conf->devices_count; i++) {
@@ -101,6 +119,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct err err = { 0 };
 	char *end;
 
+	for (enum line_syntax syntax = LINES_VERBATIM; syntax <= LINES_SHELL; syntax++)
+		check_cleaning(data, size, syntax);
 	check_lexer((const char *)data, size);
 	if (fence_conf_parse("f", (const char *)data, size, &conf, &secret, &err) == 0) {
 		check_conf(conf);
