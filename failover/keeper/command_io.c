@@ -386,7 +386,7 @@ static int simple_command_check(struct analysis *a, bool *has_effects)
 	if (strcmp(a->word, "cd") == 0) {
 		a->is_over = !word_next(a) || a->word[0] == '-';
 		path_join(a, a->word, path);
-		strcpy(a->directory, path);
+		memcpy(a->directory, path, sizeof path);
 		return 0;
 	}
 	*has_effects |= !matches(basename(a->word), inert);
