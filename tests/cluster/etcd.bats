@@ -181,6 +181,9 @@ certificate() {
 	finish writer
 	run -1 client --password "$PWD/wrong"
 	[[ $output == auth:*ETCD_USER* && $output != *sardine* ]]
+	sed 's/$/ /' password | install -m 600 /dev/stdin blank
+	run -1 client --password "$PWD/blank"
+	[[ $output == auth:*'ends in a blank'* ]]
 	run -1 client --ca "$PWD/stranger.pem"
 	[[ $output == auth:*ETCD_CA_FILE* ]]
 	run -1 client --cert "$PWD/stranger.pem" --key "$PWD/stranger.key"

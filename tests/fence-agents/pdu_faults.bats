@@ -171,6 +171,9 @@ unfit_for_fencing() {
 		agent off plug=1 community=wrong login_timeout=1 power_timeout=1
 		fails unreachable community
 	done
+	install -m 600 /dev/stdin "$dir/community" <<<'private '
+	agent off plug=1 "community_file=$dir/community" login_timeout=1 power_timeout=1
+	fails unreachable 'community ends in a blank'
 	[ ! -s "$dir/log" ]
 }
 
