@@ -22,6 +22,7 @@ teardown() { nodes_teardown; }
 }
 
 @test "the commands of the README are those of the first cluster" {
+	# shellcheck disable=SC2016 # marks of code
 	sed -n '/^```console$/,/^```$/p' "$root/README.md" >"$BATS_TEST_TMPDIR/commands"
 	grep -q 'cluster create' "$BATS_TEST_TMPDIR/commands"
 	run -1 grep -Fxv -f "$guide/install.md" "$BATS_TEST_TMPDIR/commands"
