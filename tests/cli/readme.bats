@@ -50,7 +50,7 @@ blocks() {
 @test "the commands for make shell run" {
 	# shellcheck disable=SC2016 # for that shell
 	{ printf 'set -ex\ncd %q\nexport HOME=$PWD TMPDIR=$PWD/tmp\nmkdir -m 1777 tmp\n' "$BATS_TEST_TMPDIR" &&
-		blocks sh "$docs/guide/standalone.md"; } >"$BATS_TEST_TMPDIR/commands"
+		blocks sh "$docs/standalone.md"; } >"$BATS_TEST_TMPDIR/commands"
 	[ "$(wc -l <"$BATS_TEST_TMPDIR/commands")" -gt 2 ]
 	run -0 "$root/tests/demo/shell.sh" <"$BATS_TEST_TMPDIR/commands"
 	[[ $output != *"does not run"* && ! -e $BATS_TEST_TMPDIR/key && ! -e $BATS_TEST_TMPDIR/plugs ]]
@@ -90,10 +90,10 @@ blocks() {
 }
 
 @test "the fence configuration of the guide is valid" {
-	blocks conf "$docs/guide/fencing.md" >"$BATS_TEST_TMPDIR/conf"
+	blocks conf "$docs/fencing.md" >"$BATS_TEST_TMPDIR/conf"
 	chmod 600 "$BATS_TEST_TMPDIR/conf"
 	run -0 holdfast fence -c "$BATS_TEST_TMPDIR/conf" list
-	[[ $output == *node1* ]]
+	[[ $output == *bmc-a*pdu-2* ]]
 }
 
 @test "the examples of a configuration name agents that are ours, with options that they have" {
@@ -101,12 +101,12 @@ blocks() {
 	# The manual's example ends with its literal block.
 	sed -n '/^FENCE_DEVICE/,/^\.Ed/{/^\.Ed/d;p}' "$root/docs/man/holdfast.conf.5" >"$BATS_TEST_TMPDIR/manual.conf"
 	cp "$root/docs/examples/two-node.conf" "$BATS_TEST_TMPDIR"
-	blocks conf "$docs/guide/fencing.md" >"$BATS_TEST_TMPDIR/guide.conf"
+	blocks conf "$docs/fencing.md" >"$BATS_TEST_TMPDIR/guide.conf"
 	for example in "$BATS_TEST_TMPDIR"/*.conf; do
 		chmod 600 "$example"
 		run -0 env HOLDFAST_AGENT_PATH="$HOLDFAST_BIN" holdfast fence off -c "$example" --all --dry-run
 		echo "$output"
-		[[ $output == *node1* && $output == *fence_pdu* && ${output,,} != *warning* ]]
+		[[ $output == *fence_pdu* && ${output,,} != *warning* ]]
 		while read -r _ agent; do [ -x "$HOLDFAST_BIN/$agent" ]; done < <(grep FENCE_AGENT "$example")
 	done
 }
