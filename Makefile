@@ -142,7 +142,7 @@ endef
 # ---- what there is to build ----------------------------------------------------------------------
 
 $(eval $(call library,base,base,,))
-$(eval $(call library,host,host,base,libuv))
+$(eval $(call library,host,host,base,mount libuv))
 $(eval $(call library,rpc,host/rpc,host base,jansson libuv))
 $(eval $(call library,net,host/net,host base,libmnl))
 $(eval $(call library,stream,host/stream,base,libuv libsodium))

@@ -24,6 +24,9 @@ enum device_openers : unsigned char {
 [[nodiscard]] bool device_openers_find(const char *number, enum device_openers which,
 				       char names[DEVICE_OPENERS_BYTES]);
 
+/* Send SIGTERM or SIGKILL to those processes, and log it. */
+void device_openers_signal(const char *number, enum device_openers which, int signal);
+
 /* True if the calling process has such a descriptor, open for writing. */
 [[nodiscard]] bool device_is_written_by_caller(const char *number);
 

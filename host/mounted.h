@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * mounted.h - what is mounted on a folder, as proc_pid_mountinfo(5) tells it.
+ * mounted.h - what is mounted on a directory, according to the mount table of the kernel.
  *
- * Callers: the keeper, for a file system; mounts.c and mounts_tied.c.
+ * Callers: the keeper, packaged, unmount.c.
  *
- * The calls that ask about a folder wait until the table can be opened. Their caller needs a deadline.
+ * libmount parses the table. It gets no path cache, because resolving a path can hang.
+ * S1: a table that cannot be read is not an empty one. So the calls about a directory wait until
+ * they can read it, and their caller needs a deadline.
  */
 #ifndef HOLDFAST_MOUNTED_H
 #define HOLDFAST_MOUNTED_H
@@ -16,54 +18,64 @@
 struct mounted {
 	char number[DEVICE_NUMBER_BYTES]; /* of its file system */
 	uint64_t id;			  /* of the mount */
-	int is_writable, is_fuse;
-	int is_anonymous; /* its source is any word; each such mount makes a new file system */
-	/* A checksum of what is mounted, never 0. It is the same when that is mounted again. It does not tell the devices of a
-	 * btrfs apart. */
+	bool is_writable, is_fuse;
+	bool is_anonymous; /* its source is any word; each such mount makes a new file system */
+	/* A checksum of what is mounted, never 0. It is the same when that is mounted again.
+	 * It does not tell one btrfs from another. */
 	uint64_t origin;
-	char btrfs
-		[DEVICE_NUMBER_BYTES]; /* the number of one of its devices; "": it is no btrfs, or that is unknown */
+	/* btrfs shows a number of its own. This is the number of one of its devices, or "". */
+	char btrfs[DEVICE_NUMBER_BYTES];
 };
 
-enum { MOUNTED_MAX = 16 };
+constexpr size_t MOUNTED_MAX = 16;
 
-#define MOUNTED_THAWED "was frozen, and is thawed; discard a backup that was under way"
-
-/* The source of a seal: mount_point.h. */
-#define MOUNTED_SEAL "holdfast-seal"
-
-/* What is mounted on this folder, as this process sees it? Returns how many; the last is the topmost. The path has no links.
- * No mounted file system is asked. */
+/* The mounts on this directory, whose path has no links. Returns how many there are; the last is
+ * the topmost. No mounted file system is asked. */
 size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX]);
 
-/* The one of those that the path leads to. NULL: a mount on a folder above hides them. It need not be the last, for
- * propagation also makes copies that are hidden. This may ask the file systems on the path, and so may the next. */
+/* The one of those that the path leads to; nullptr if a mount further up hides them all. It need
+ * not be the last, for propagation also makes hidden copies. This may ask the file systems on the
+ * path, and so may mounted_below(). */
 const struct mounted *mounted_visible(const char *point, const struct mounted *stack, size_t count);
 
-/* The first folder on which this block device is mounted. Returns 0 if there is none. */
-int mounted_find(const char *number, char *point, size_t size);
+/* True if a path inside this directory leads to a mount. */
+bool mounted_below(const char *point);
 
-/* The same for a seal that nothing covers. It asks no file system. */
+/* Find the first directory on which this block device is mounted. It does not wait. */
+bool mounted_find(const char *number, char *point, size_t size);
+
+/* True for a file system on this block device, or with this number. */
+bool mounted_is_of(const struct mounted *mounted, const char *number);
+
+/* Undo fsfreeze(8) on the file system of this directory, which may be open with O_PATH.
+ * `point` is for the log. It waits if the disk hangs. */
+void mounted_thaw(int directory, const char *point);
+
+/* ---- any mount table ---- */
+
+struct libmnt_table;
+struct libmnt_fs;
+
+/* Read a /proc/PID/mountinfo. The caller frees it by mnt_unref_table(). nullptr on failure. */
+struct libmnt_table *mounted_table_read(const char *path);
+
+/* The mount after `previous`, or the first if that is nullptr. Returns nullptr at the end. */
+struct libmnt_fs *mounted_next(struct libmnt_table *table, struct libmnt_fs *previous);
+
+#define MOUNTED_FOR_EACH(fs, table)                                                                \
+	for (struct libmnt_fs *fs = nullptr; (fs = mounted_next(table, fs));)
+
+struct mounted mounted_describe(struct libmnt_fs *fs);
+
+/* ---- mounts_rows.c ---- */
+
+#define MOUNTED_SEAL "holdfast-seal"
+
 int mounted_seal_find(char *point, size_t size);
 int mounted_has_seal(const char *point);
-
-/* Is it the folder of a named volume, as podman, docker and nerdctl call that? */
 int mounted_is_named_volume(const char *point);
-
-/* Is a part of the file system that shows this number mounted on one? */
 int mounted_has_named_volume(const char *number);
-
-/* Is the source of the topmost mount there a part of another mount's source, as /dev/sdb1 is of /dev/sdb10? */
 int mounted_has_namesake(const char *point);
-
-/* Undo fsfreeze(8) on the file system of this folder, which may be O_PATH. Returns whether it has. It waits if the disk hangs. */
-int mounted_thaw(int folder);
-
-/* Does a path inside this folder lead to a mount? */
-int mounted_below(const char *point);
-
-/* Is it a file system on this block device, or with this number? */
-int mounted_is_of(const struct mounted *mounted, const char *number);
 
 /* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS". It begins as zeros; the caller frees `line`. */
 struct mounted_row {

@@ -52,8 +52,7 @@ static void device_thaw(const struct taken *taken)
 	folder = trust_folder_open(point, 0, NULL, &ignored);
 	if (folder < 0)
 		return;
-	if (mounted_thaw(folder))
-		keeper_say("%s: " MOUNTED_THAWED, point);
+	mounted_thaw(folder, point);
 	close(folder);
 }
 

@@ -5,20 +5,8 @@
  * Callers: `lockd --free`. lockd starts it when a lock that names devices ends. It is a process of its own,
  * because each step can hang when the disk does.
  *
- * A device is free when it can be opened with O_EXCL. Then no file system on it is mounted in any mount
- * namespace, and neither device mapper, md nor swap uses it. No loop device may be on it either.
- * Nor may a process have it open for writing. Such a process is named, and not ended.
- * The mildest step comes first:
- *
- *	at once		unmount, stop volumes and arrays, detach loop devices
- *	then		SIGTERM to processes that use the file system, and unmount
- *	a grace later	SIGKILL
- *	a grace later	SIGKILL also to those that use it by mapped memory alone
- *
- * The grace is a quarter of what is left of the lease, and 2 s at most: at its end the node would be reset.
- *
- * Before the last step only what the kernel itself tells of a process is read. The last step reads memory
- * maps. That can wait for the user whose memory it is, so it has a short time limit.
+ * host/device_free.h has the steps. The grace between SIGTERM and SIGKILL is a quarter of what is
+ * left of the lease, and 2 s at most: at the end of the lease the node would be reset.
  */
 #ifndef HOLDFAST_LOCK_DEVICE_IO_H
 #define HOLDFAST_LOCK_DEVICE_IO_H
@@ -41,7 +29,7 @@ enum {
 /* `lockd --free DEVICE...`, each as PATH or NUMBER[@SEQUENCE]:PATH, "8:16@7:/dev/sdb" (host/device.h). With the
  * number it is free also when that device is not there any more. With the sequence number it is found without
  * its path. Returns an exit status: 0 when all are free. What is ended or unmounted is logged. */
-int lock_devices_free(char *const *devices, uint32_t lease_ms);
+int lock_devices_free(char *const *arguments, uint32_t lease_ms);
 
 /* The DEVICE that `path` leads to now, for it may lead to another later. NULL with *err. */
 json_t *lock_device_json(const char *path, struct err *err);

@@ -91,38 +91,6 @@ free_on_b() {
 	logged a "uses $dir/point: killed"
 }
 
-@test "loops start the next user of a file at once: the lock is released, and the loops stay" {
-	hold
-	touch home
-	mount --bind point/file home
-	for _ in 1 2 3 4; do
-		bash -c 'while :; do (exec <home && read -r && echo >>ready && exec sleep 1000); done' 2>/dev/null 3>&- &
-		others+=("$!")
-	done
-	eventually eval '[ "$(wc -l <ready)" -ge 4 ]'
-	kill -KILL "$runner"
-	free_on_b
-	is_active a
-	kill "${others[-1]}"
-}
-
-@test "mounts on and below the file system go first, and what they were bound from stays" {
-	mkdir host
-	mount -t tmpfs --make-shared none host
-	mkdir host/inner
-	mount -t tmpfs none host/inner
-	hold
-	mkdir point/sub
-	mount --rbind host point/sub
-	sleep 1000 5>point/sub/inner/file 3>&- &
-	others+=("$!")
-	eventually test -e host/inner/file
-	mount -t tmpfs none point
-	kill -KILL "$runner"
-	free_on_b
-	[ -e host/inner/file ]
-}
-
 @test "the path of the mount leads to another file system: that one stays, and status tells of the lock" {
 	mkdir -p home/user/data host/data
 	mount -t tmpfs none host/data
@@ -517,76 +485,6 @@ with_sysfs() { unshare --mount sh -c 'mount --bind sys /sys/dev && exec "$@"' sh
 	run_on c --device "$dir/alias" x -- true
 }
 
-# apart: run the script on stdin with processes and mounts of its own; $1 is the device
-apart() {
-	{ declare -f nap eventually is_over && cat; } >script
-	unshare --pid --fork --kill-child --mount-proc bash -e script "$device" 3>&-
-}
-
-@test "a user swaps the mount point for a plain folder: the services of the machine are not killed" {
-	strace -V
-	mkdir -p home/data home/plain
-	chown -R 65534 home
-	# His namespace lacks the mount, so there he may rename its point.
-	cat >swap.py <<-'PY'
-		import ctypes, os
-		print(flush=True)
-		left = 20
-		while True:
-		    if os.read(4, 1) in b"()" and left:
-		        left -= 1
-		        assert ctypes.CDLL(None).renameat2(-100, b"data", -100, b"plain", 2) == 0
-	PY
-	mkfifo calls
-	apart <<-'SH'
-		(cd home && exec setpriv --reuid 65534 --regid 65534 --clear-groups unshare --map-root-user --mount \
-			/usr/bin/python3 -) <swap.py >swapper 4<>calls &
-		eventually test -s swapper
-		mount "$1" home/data
-		unshare --mount sh -c 'touch serves; exec sleep 1000' &
-		service=$!
-		eventually test -e serves
-		umount home/data
-		# strace tells him of each unmount, and lets him win the race.
-		strace -f -qq -o calls -e trace=umount2 -e signal=none -e inject=umount2:delay_enter=50ms \
-			lockd --free --lease=100 "$1" &
-		eventually is_over $!
-		! is_over "$service"
-	SH
-}
-
-@test "a process that maps a file with the device's number in its name is not killed" {
-	apart <<-'SH'
-		mount "$1" point
-		name="at $(stat -c '0x%t 0x%T' "$1" | xargs printf '%02x:%02x') sharp"
-		echo 'import ctypes, os, sys, time
-		fd = os.open(sys.argv[1], os.O_RDONLY | os.O_CREAT)
-		ctypes.CDLL(None).mmap(None, 4096, 1, 1, fd, None)
-		os.close(fd)
-		print(flush=True)
-		time.sleep(1000)' >map.py
-		python3 map.py "$name" >other &
-		other=$!
-		python3 map.py point/file >user &
-		eventually test -s other -a -s user
-		eventually lockd --free --lease=100 "$1"
-		! is_over "$other"
-	SH
-}
-
-@test "the first process of a namespace is in a chroot: the mount is found through the next" {
-	mkdir -p jail/tmp
-	apart <<-'SH'
-		mount "$1" point
-		mount -t tmpfs none jail/tmp
-		unshare --mount python3 -c 'import os, time
-		if os.fork(): os.chroot("jail"); print(flush=True)
-		time.sleep(1000)' >jailed &
-		eventually test -s jailed
-		lockd --free --lease=100 "$1"
-	SH
-}
-
 @test "a restored machine does not write its stale cache by an unmount" {
 	hold
 	"$here/twin.py" disk1 3>&- &
@@ -658,23 +556,6 @@ crashed_for_a_lease() {
 	daemon a 1
 	free_on_b
 	logged a "$dir/point: unmounted"
-}
-
-@test "a process that claims the device may write back, and is ended then" {
-	python3 -S - "$device" 3>&- <<-'PY' &
-		import os, sys, time
-		disk = os.open(sys.argv[1], os.O_EXCL | os.O_RDWR | os.O_SYNC)
-		os.mkdir("began")
-		for _ in range(140):
-		    os.pwrite(disk, bytes(512), 0)
-		    time.sleep(0.1)
-		os.mkdir("written")
-		time.sleep(1000)
-	PY
-	others+=("$!")
-	eventually test -e began
-	"$HOLDFAST_BIN/lockd" --free "$device"
-	[ -e written ]
 }
 
 @test "all devices take each step together, and a reader that claims one is killed in the end" {
