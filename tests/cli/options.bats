@@ -85,6 +85,17 @@ sections() { sed -n 's/^\.S[hH] \(.*\)/\1,/p' "$1" | tr -d '\n'; }
 	[ "$failed" -eq 0 ]
 }
 
+@test "the documents that manual pages name exist" {
+	local name names
+	# In SEE ALSO, only the first page of the guide has its directory.
+	names=$(sed -nE 's,^\.Pa /usr/share/doc/holdfast/docs/(\S+\.md).*,\1,p
+		s,^\.Pa ([a-z]+\.md).*,guide/\1,p' "$root"/docs/man/* | sort -u)
+	[ -n "$names" ]
+	for name in $names; do
+		[ -f "$root/docs/$name" ] || { echo "docs/$name is missing" && false; }
+	done
+}
+
 @test "a value, a word of a host list, a file, a command: each where it belongs" {
 	[ "$(offered fence off --color a | xargs)" = "always auto" ]
 	[ "$(offered fence off --timeout '')" = "" ]
