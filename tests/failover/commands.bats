@@ -481,7 +481,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	before=$(starts)
 	on a cmmodnet -a -i 10.13.1.79 10.13.1.0
 	says 0 'warning: a loses the addresses that cmmodnet' package detach
-	says 1 'runs on a without the cluster' on b holdfast status
+	says 4 'runs on a without the cluster' on b holdfast status
 	[[ $output != *'runs nothing'* ]]
 	says 1 'a is not off' on b holdfast package forget web a <<<a
 	nodes stop a

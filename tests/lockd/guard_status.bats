@@ -33,7 +33,7 @@ tells() {
 	eventually is_over "${runner[a]}"
 	run -120 lock a run db -- true
 	[[ $output == *"may have been ejected; start lockd with its former --guard and --node, or reboot"* ]]
-	tells a "guard db: this node has not given the data disks back"
+	tells a "guard db: this node has not released the data disks"
 	[[ $(lock a status) == *"lock db needs its former --guard and --node"* ]]
 	stop a
 	nodes a
@@ -95,7 +95,7 @@ tells() {
 	crash a
 	eventually sees b 1 suspect
 	tells b "holdfast lock run db"
-	[[ $output == *"nothing waits here"* && $output != *"lock break"* ]]
+	[[ $output == *"no command waits for it"* && $output != *"lock break"* ]]
 	run -1 lock b break db </dev/null
 	[[ $output == *"holdfast lock run db"* ]]
 	holds b
