@@ -95,13 +95,13 @@ cause='tgtd behind a hypervisor can let an old write undo a newer one'
 	on a holdfast lock run --wait 60 db -- true
 	on b holdfast lock run --wait 60 db -- true
 	logged b 'waits for its command timeout of 2 s'
-	status_has b 'a new holder waits 2 s'
-	status_lacks a 'a new holder waits'
+	status_has b 'a takeover waits 2 s'
+	status_lacks a 'a takeover waits'
 
 	next_conf '/^IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME 700ms'
 	on a cmapplyconf -f -C "$PWD/next.conf"
 	eventually on a holdfast lock run --wait 60 db -- true
 	eventually on b holdfast lock run --wait 60 db -- true
-	status_lacks b 'a new holder waits'
+	status_lacks b 'a takeover waits'
 	[ "$(grep -c 'waits for its command timeout' "$NODES/log")" = 1 ]
 }
