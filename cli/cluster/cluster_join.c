@@ -25,7 +25,8 @@ static struct {
 } given = { .port = CLUSTER_PORT };
 
 const struct option_row cluster_join_options[] = {
-	{ "token-file", 0, "FILE", "read the token there; default: ask, or read stdin",
+	{ "token-file", 0, "FILE",
+	  "read the join token from this file; default: ask, or read stdin",
 	  .text = &given.token_path },
 	{ "port", 0, "N", "CLUSTER_PORT of the cluster", .number = &given.port, .least = 1,
 	  .most = 65534 },

@@ -12,8 +12,8 @@ static struct check check = { .shows_chain = 1 };
 static const struct option_row options[] = {
 	{ "file", 'C', "FILE", "the cluster file; default: the one in force", .text = &check.path },
 	{ .rows = files_options },
-	{ "quick", 'k', NULL, "the file alone, on any machine", .choice = &check.is_quick,
-	  .least = 1 },
+	{ "quick", 'k', NULL, "check only the file; works on any machine",
+	  .choice = &check.is_quick, .least = 1 },
 	{ "full", 'K', NULL,
 	  "also this node's addresses, new lock disks, and the cluster (default)",
 	  .choice = &check.is_quick },

@@ -8,7 +8,7 @@ static const char *name, *node;
 
 static const struct option_row options[] = {
 	{ "resource", 'r', "NAME", "its generic_resource_name", .text = &name },
-	{ "node", 'n', "NODE", "there; default: here", .text = &node },
+	{ "node", 'n', "NODE", "on this node; default: the local node", .text = &node },
 	{ .rows = options_output },
 	{ 0 },
 };

@@ -22,7 +22,7 @@ static int run(struct cli *cli)
 const struct command cmhaltnode = {
 	.name = "cmhaltnode",
 	.args = "[NODE]...",
-	.summary = "take nodes out of the cluster in order; default: this one",
+	.summary = "take nodes out of the cluster cleanly; default: this one",
 	.options = halt_options,
 	.run = run,
 	CM_EXITS,

@@ -5,7 +5,7 @@
 #include "cli/package/change.h"
 
 static const struct option_row options[] = {
-	{ "node", 'n', "NODE", "only if it runs there; only these of many copies",
+	{ "node", 'n', "NODE", "halt only the instances on these nodes",
 	  CHANGE_NODES(CLUSTER_NODES_MAX) },
 	{ .rows = cm_change_options },
 	{ 0 },

@@ -30,8 +30,8 @@ static const char script[] =
 
 static const struct option_row options[] = {
 	{ "name", 'n', "PACKAGE", "its name", .text = &name },
-	{ "module", 'm', "MODULE", "only the settings of these, as sg/service", .list = modules,
-	  .count = &modules_count, .most = 32 },
+	{ "module", 'm', "MODULE", "only the settings of these modules, such as sg/service",
+	  .list = modules, .count = &modules_count, .most = 32 },
 	{ "list", 'l', NULL, "the modules", .flag = &lists },
 	{ "input", 'i', "FILE", "begin with the settings of this file", .text = &former },
 	{ "upgrade", 'u', "FILE", "the same; a legacy package becomes a modular one",

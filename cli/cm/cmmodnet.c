@@ -36,11 +36,11 @@ static struct {
 static const struct option_row options[] = {
 	{ "add", 'a', NULL, "add the address to this node", .flag = &given.adds },
 	{ "remove", 'r', NULL, "remove it", .flag = &given.removes },
-	{ "test", 't', NULL, "tell whether it fits this node, and change nothing",
+	{ "test", 't', NULL, "check that the address suits this node, and change nothing",
 	  .flag = &given.tests },
 	{ "ip", 'i', "ADDRESS", "the address", .text = &given.ip },
 	{ "disable", 'd', NULL, "let the interface count as failed", .flag = &given.disables },
-	{ "enable", 'e', NULL, "take that back", .flag = &given.enables },
+	{ "enable", 'e', NULL, "enable the interface again", .flag = &given.enables },
 	{ .rows = cm_verbose_options },
 	{ .rows = options_output },
 	{ 0 },

@@ -9,13 +9,15 @@ static int enables, disables, resets;
 static const char *maintenance, *service;
 
 static const struct option_row options[] = {
-	{ "enable", 'e', NULL, "it may start and fail over", .flag = &enables },
-	{ "disable", 'd', NULL, "it may not; what runs goes on", .flag = &disables },
+	{ "enable", 'e', NULL, "let the package start and fail over", .flag = &enables },
+	{ "disable", 'd', NULL,
+	  "do not let it start or fail over; a running instance keeps running", .flag = &disables },
 	{ "node", 'n', "NODE", "for these nodes alone", CHANGE_NODES(CLUSTER_NODES_MAX) },
 	{ "maintenance", 'm', "MODE", "on: nothing restarts or moves it; or off",
 	  .text = &maintenance, .words = "on|off" },
 	{ "reset", 'R', NULL, "count its restarts from 0", .flag = &resets },
-	{ "service", 's', "SERVICE", "with -R: only those of this one", .text = &service },
+	{ "service", 's', "SERVICE", "with -R: only the restarts of this service",
+	  .text = &service },
 	{ .rows = cm_change_options },
 	{ 0 },
 };

@@ -5,7 +5,8 @@
 #include "cli/package/change.h"
 
 static const struct option_row options[] = {
-	{ "node", 'n', "NODE", "there; default: to the best other one", CHANGE_NODES(1) },
+	{ "node", 'n', "NODE", "move it to this node; default: the best other node",
+	  CHANGE_NODES(1) },
 	{ .rows = cm_change_options },
 	{ 0 },
 };

@@ -8,9 +8,10 @@
 static int anywhere;
 
 static const struct option_row options[] = {
-	{ "node", 'n', "NODE", "there; default: here, or all nodes of a package with many copies",
+	{ "node", 'n', "NODE",
+	  "start it on this node; default: here, or on all nodes for a multi-node package",
 	  CHANGE_NODES(CLUSTER_NODES_MAX) },
-	{ "any", 'a', NULL, "where its policy puts it", .flag = &anywhere },
+	{ "any", 'a', NULL, "start it on the node that its policy chooses", .flag = &anywhere },
 	{ .rows = cm_change_options },
 	{ 0 },
 };

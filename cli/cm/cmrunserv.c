@@ -10,7 +10,7 @@ static unsigned restarts = UINT_MAX;
 static int is_unlimited;
 
 static const struct option_row options[] = {
-	{ "restarts", 'r', "N", "restart it so often; default: as its package says",
+	{ "restarts", 'r', "N", "restart it up to N times; default: the package's setting",
 	  .number = &restarts, .most = PACKAGE_INFINITY },
 	{ "unlimited", 'R', NULL, "restart it without a limit", .flag = &is_unlimited },
 	{ .rows = cm_change_options },

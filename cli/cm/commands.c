@@ -13,13 +13,13 @@ struct cm_given cm_given;
 static const char *probe;
 
 const struct option_row cm_verbose_options[] = {
-	{ "verbose", 'v', NULL, "tell more", .flag = &cm_given.is_verbose },
+	{ "verbose", 'v', NULL, "show more detail", .flag = &cm_given.is_verbose },
 	{ 0 },
 };
 
 const struct option_row cm_change_options[] = {
 	{ .rows = cm_verbose_options },
-	{ "preview", 't', NULL, "tell what would happen, and change nothing",
+	{ "preview", 't', NULL, "show what would happen, and change nothing",
 	  .flag = &cm_given.is_preview },
 	{ "timeout", 0, "SECONDS", "the limit of each wait; default: 900",
 	  .seconds = &cli_given.timeout_ms, .least = 1, .most = TIMEOUT_MAX_MS },

@@ -38,7 +38,7 @@ const struct command disk_commands[] = {
 	  .run = disk_watch_command },
 	{ .name = "test",
 	  .args = "--rx|--tx URL",
-	  .summary = "does what one node writes reach the other, and back?",
+	  .summary = "test that two nodes see each other's writes",
 	  .details =
 		  "Run it with --rx on one node and with --tx on the other. Each uses a slot that "
 		  "no node\nowns: the last one (--rx) and the last but one (--tx), or that of "
@@ -47,22 +47,20 @@ const struct command disk_commands[] = {
 	  .run = disk_test_command },
 	{ .name = "doctor",
 	  .args = "URL...",
-	  .summary = "can a cluster rest on these disks? identity, speed, reservations, all nodes",
-	  .details = "Nothing of a cluster that runs is disturbed. Writes are measured in a block "
-		     "that "
-		     "only this\nnode's doctor writes; --node tells which node this is, where "
-		     "lockd and "
-		     "slots do not.",
+	  .summary = "check that disks suit a cluster: identity, speed, reservations, all nodes",
+	  .details = "A running cluster is not disturbed: writes are measured in a block that is "
+		     "set aside for\n"
+		     "this node. Give --node if neither lockd nor the disk's slots identify this "
+		     "node.",
 	  .options = disk_doctor_options,
 	  .exits = "0 fit (or doubtful), 1 something is unfit, 2 wrong use",
 	  .run = disk_doctor_command },
 	{ .name = "rebind",
 	  .args = "URL [URL [URL]]",
-	  .summary = "a disk that was replaced, with its contents, by another device",
-	  .details =
-		  "Holdfast refuses a disk whose contents were copied from another device, "
-		  "because somebody may\nstill use that one. Several URLs are paths to one disk, "
-		  "which calls itself differently on each.",
+	  .summary = "accept a lock disk whose contents were copied to another device",
+	  .details = "Holdfast refuses a disk whose contents were copied from another device, "
+		     "because somebody may\nstill use that one. Give several URLs if one disk "
+		     "reports a different identity on each path.",
 	  .options = options_rebind,
 	  .run = disk_rebind_command },
 	{ .name = "upgrade",
@@ -73,7 +71,7 @@ const struct command disk_commands[] = {
 	  .run = disk_upgrade_command },
 	{ .name = "lastwords",
 	  .args = "URL...",
-	  .summary = "the latest events of each node: why did it die?",
+	  .summary = "show the last messages that each node wrote to the disk, to see why it died",
 	  .options = disk_lastwords_options,
 	  .run = disk_lastwords_command },
 	{ .name = NULL },

@@ -29,9 +29,12 @@
 static int trusts_ids;
 
 const struct option_row package_break_glass_options[] = {
-	{ "yes", 'y', NULL, "take the risk, and cut power, without asking; it vouches for nothing",
+	{ "yes", 'y', NULL,
+	  "accept the risk and cut power without asking; nodes without a fence device still need "
+	  "your confirmation",
 	  .flag = &cli_given.yes },
-	{ "trust-disks", 0, NULL, "you vouch for guarded disks that the lock would refuse",
+	{ "trust-disks", 0, NULL,
+	  "confirm that the guarded disks are the right ones, even if the lock would refuse them",
 	  .flag = &trusts_ids },
 	{ .rows = change_options },
 	{ 0 },

@@ -12,9 +12,9 @@ enum { LOOK_EVERY_MS = 500 };
 static int shows_all, follows;
 
 const struct option_row package_log_options[] = {
-	{ "node", 'n', "NODE", "only from these", CHANGE_NODES(CLUSTER_NODES_MAX) },
-	{ "all", 'a', NULL, "from its beginning", .flag = &shows_all },
-	{ "follow", 'f', NULL, "go on as it grows", .flag = &follows },
+	{ "node", 'n', "NODE", "only the logs of these nodes", CHANGE_NODES(CLUSTER_NODES_MAX) },
+	{ "all", 'a', NULL, "show the whole log", .flag = &shows_all },
+	{ "follow", 'f', NULL, "keep printing as the log grows", .flag = &follows },
 	{ .rows = options_output },
 	{ 0 },
 };

@@ -7,7 +7,7 @@
 static int is_off;
 
 const struct option_row package_maintain_options[] = {
-	{ "off", 0, NULL, "the work is done", .flag = &is_off },
+	{ "off", 0, NULL, "end maintenance mode", .flag = &is_off },
 	{ .rows = change_options },
 	{ 0 },
 };

@@ -6,7 +6,8 @@
 #include "cli/package/probe.h"
 
 const struct option_row package_start_options[] = {
-	{ "node", 'n', "NODE", "there; default: on the best", CHANGE_NODES(CLUSTER_NODES_MAX) },
+	{ "node", 'n', "NODE", "start it on this node; default: the best node",
+	  CHANGE_NODES(CLUSTER_NODES_MAX) },
 	{ .rows = change_options },
 	{ 0 },
 };

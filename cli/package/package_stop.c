@@ -7,7 +7,8 @@
 static int with_dependants;
 
 const struct option_row package_stop_options[] = {
-	{ "node", 'n', "NODE", "only these of many copies", CHANGE_NODES(CLUSTER_NODES_MAX) },
+	{ "node", 'n', "NODE", "stop only the instances on these nodes",
+	  CHANGE_NODES(CLUSTER_NODES_MAX) },
 	{ "with-dependants", 0, NULL, "also stop the packages that need them",
 	  .flag = &with_dependants },
 	{ .rows = change_options },

@@ -86,7 +86,7 @@ static void goodbye_say(struct clusterd *daemon, struct holdfast_watchdog *clien
 		owed_replace(daemon, name, "");
 		return;
 	}
-	err_set(&err, RC_STATE, "it is said again; see holdfast watchdog status",
+	err_set(&err, RC_STATE, "clusterd tries again; see holdfast watchdog status",
 		"watchdogd: has not taken the goodbye of %s, and may reset this machine: %s", name,
 		strerror(errno));
 	goodbye_owe(daemon, name);

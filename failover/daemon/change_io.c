@@ -149,7 +149,7 @@ int leftovers_forget(struct change *change, int nodes, int with_revoked)
 		json_array_append_new(json_object_get(change->answer, "cleared"),
 				      json_string(node_name(n)));
 	}
-	return cleared ? done(change, "vouches that nothing is left of", " on ", cleared) : 0;
+	return cleared ? done(change, "confirms that nothing is left of", " on ", cleared) : 0;
 }
 
 static int is_failover(const struct change *change)
@@ -441,7 +441,7 @@ static int forget(struct change *change)
 	if (copy->state == COPY_DETACHED)
 		copy->state = COPY_HALTED;
 	copy->is_unseen = 0;
-	return done(change, "vouches for the end of", " on ", node);
+	return done(change, "confirms the stop of", " on ", node);
 }
 
 /* The word is that the node has been off for the drain. No view shows when a halted node has ended, so the client waits. */
@@ -545,7 +545,7 @@ static int adopt(struct change *change)
 		return change->err.rc;
 	table_mode_out(&change->out, packaged.self, packaged.incarnations[packaged.self],
 		       packaged.modes[packaged.self]);
-	return done(change, "gives the cluster", " on ", self);
+	return done(change, "returns to the cluster", " on ", self);
 }
 
 static int adopted(struct change *change)

@@ -67,7 +67,7 @@ static void answered(void *context, const struct child_result *result)
 	else if (it->told != before && it->told == CRASH_RUNS)
 		tell(it, DAEMON_FAULT, "still runs");
 	else if (it->told != before && it->told == CRASH_UNKNOWN)
-		tell(it, DAEMON_WARN, "does not tell whether it runs");
+		tell(it, DAEMON_WARN, "cannot report whether it runs");
 	if (finding != CRASH_CLEAR && finding != CRASH_STOPPED)
 		ask_later(it);
 }

@@ -56,9 +56,8 @@ static const struct fence_option options[] = {
 	{ .name = "admit",
 	  .type = FENCE_OPT_STRING,
 	  .desc = "Let this node come back though it was ejected in this boot: the ejected key, as "
-		  "the "
-		  "refused on names it. Good for that key alone. Also where that key is "
-		  "registered, "
+		  "shown when \"on\" was refused. Valid for that key only. Also needed if that key "
+		  "is registered, "
 		  "but no path of this node carries it any more" },
 	{ .name = "aptpl",
 	  .type = FENCE_OPT_BOOL,
@@ -79,9 +78,8 @@ static const struct fence_option options[] = {
 	  .def = "0",
 	  .desc = "The target's PREEMPT AND ABORT ends the commands of every ejected node, as "
 		  "SPC-4 wants it. "
-		  "Without this off drains unless the node held the reservation, because LIO and "
-		  "what is made of "
-		  "it ends only the holder's" },
+		  "Without this option \"off\" waits for the drain time unless the node held the "
+		  "reservation, because LIO-based targets abort only the holder's commands" },
 	{ .name = "io_timeout",
 	  .type = FENCE_OPT_SECONDS,
 	  .def = "3",
@@ -98,7 +96,7 @@ static const struct fence_option options[] = {
 	{ .name = "state_dir",
 	  .type = FENCE_OPT_STRING,
 	  .def = "/run/holdfast",
-	  .desc = "Folder where this node remembers which keys it registered in this boot; only "
+	  .desc = "Directory where this node records which keys it registered in this boot; only "
 		  "root may write it" },
 	{ .name = "shell_timeout",
 	  .type = FENCE_OPT_SECONDS,

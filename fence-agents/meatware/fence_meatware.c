@@ -36,7 +36,7 @@ static const struct fence_option options[] = {
 	{ .name = "reason", .type = FENCE_OPT_STRING, .desc = "Why, shown to the operator" },
 	{ .name = "instructions",
 	  .type = FENCE_OPT_STRING,
-	  .desc = "What the operator has to do, shown in place of the general words" },
+	  .desc = "What the operator has to do, shown instead of the default instructions" },
 	{ .name = "power_timeout",
 	  .type = FENCE_OPT_SECONDS,
 	  .def = "600",

@@ -67,9 +67,8 @@ const struct fence_option pdu_options[] = {
 		.type = FENCE_OPT_SELECT,
 		.shortopt = 'E',
 		.choices = level_words,
-		.desc = "Security level of SNMP version 3; without it what the passphrases given "
-			"are "
-			"enough for",
+		.desc = "Security level of SNMP version 3; by default the highest that the given "
+			"passphrases allow",
 	},
 	{
 		.name = "snmp_auth_prot",

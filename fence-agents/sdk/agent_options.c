@@ -92,7 +92,7 @@ static const struct fence_option common_options[] = {
 	  .type = FENCE_OPT_BOOL,
 	  .shortopt = 'v',
 	  .def = "0",
-	  .desc = "Tell each step on stderr" },
+	  .desc = "Report each step on stderr" },
 	{ .name = "verbose_level", .type = FENCE_OPT_INT, .desc = "Above 0: the same as verbose" },
 	{ .name = "debug_file",
 	  .legacy = "debug",

@@ -29,7 +29,7 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 	on a holdfast fence test b
 	on b holdfast fence test a
 	eventually both_say_ok
-	grep -A1 'b  *takeover  a would go on' a.txt | grep 'power proves all in'
+	grep -A1 'b  *takeover  a would keep quorum' a.txt | grep 'fenced by its fence device'
 	on a holdfast cluster metrics | /usr/bin/python3 -c 'if True:
 		import sys
 		from prometheus_client.openmetrics.parser import text_string_to_metric_families as parse
@@ -75,7 +75,7 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 	run -1 on b holdfast fence test a
 	on a holdfast fence test a
 	run -1 on a holdfast status
-	[[ $output == *"fence a: bmc-a failed when b last tried it"* ]]
+	[[ $output == *"fence a: no fence level works: bmc-a failed when b last tried it"* ]]
 	on b ip route del unreachable 10.13.0.101
 	on b holdfast fence test a
 	eventually both_say_ok

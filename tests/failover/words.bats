@@ -49,7 +49,7 @@ start_waits() {
 	[[ $output == *'db may have left something on a'* ]]
 	run -0 on b holdfast package start -n b db
 	[[ $output == *'db may have left something on a. This command is your word'* ]]
-	logged b 'vouches that nothing is left of package db on a'
+	logged b 'confirms that nothing is left of package db on a'
 }
 
 @test "give-back leaves a copy by hand alone that the leftovers of a rival would stop" {
