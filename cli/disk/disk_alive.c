@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/disk/format1_wire.h"
+#include "cli/disk/format1.h"
 #include "diskhb/slot_wire.h"
 #include "host/clock.h"
 

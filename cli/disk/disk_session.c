@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "cli/common/date.h"
-#include "cli/disk/format1_wire.h"
+#include "cli/disk/format1.h"
 #include "diskhb/area.h"
 #include "diskhb/key_io.h"
 #include "host/clock.h"

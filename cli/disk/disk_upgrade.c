@@ -14,7 +14,7 @@
 #include "cli/common/output.h"
 #include "cli/disk/cmd_disk.h"
 #include "cli/disk/disk_alive.h"
-#include "cli/disk/format1_wire.h"
+#include "cli/disk/format1.h"
 #include "diskhb/area.h"
 #include "diskhb/key_io.h"
 #include "quorum/paxos_wire.h"

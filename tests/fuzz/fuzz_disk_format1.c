@@ -5,14 +5,14 @@
  *
  * Beside surviving: a second conversion changes nothing, as an interrupted upgrade needs it.
  *
- * LINK: cli/disk/format1_wire.c lockd/locks/lock_term_wire.c quorum diskhb base
+ * LINK: cli/disk/format1.c lockd/locks/lock_term_wire.c quorum diskhb base
  */
 #include <assert.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "cli/disk/format1_wire.h"
+#include "cli/disk/format1.h"
 #include "diskhb/slot_wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * format1_wire.c - records of format 1; see format1_wire.h.
+ * format1.c - records of format 1; see format1.h.
  */
-#include "cli/disk/format1_wire.h"
+#include "cli/disk/format1.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * format1_wire.h - converts the records of a lock disk of format 1 to the current format.
+ * format1.h - converts the records of a lock disk of format 1 to the current format.
  *
  * Callers: `holdfast disk upgrade`, and the checks that it shares with other disk commands.
  *
@@ -10,8 +10,8 @@
  *
  * Pure: no I/O, no clock, no allocation.
  */
-#ifndef HOLDFAST_CLI_FORMAT1_WIRE_H
-#define HOLDFAST_CLI_FORMAT1_WIRE_H
+#ifndef HOLDFAST_CLI_FORMAT1_H
+#define HOLDFAST_CLI_FORMAT1_H
 
 #include "base/err.h"
 #include "diskhb/super_wire.h"
