@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/cluster/admin_wait.h"
 #include "cli/common/ask.h"
 #include "cli/common/members.h"
 #include "cluster/client/clusterd_client_io.h"
@@ -18,7 +19,9 @@
 #include "host/file.h"
 #include "host/trust.h"
 
-enum { ANSWER_MS = 30000, LOOK_EVERY_MS = 100, QUIET_MS = 5000 };
+enum { ANSWER_MS = 30000 };
+
+struct admin *admin_running;
 
 int admin_run(struct cli *cli, int (*work)(struct admin *admin))
 {
@@ -28,7 +31,9 @@ int admin_run(struct cli *cli, int (*work)(struct admin *admin))
 	if (cli->args_count && !cli->command->args[0])
 		return cli_usage(cli, "unexpected argument \"%s\"", cli->args[0]);
 	output_init(&admin.out, cli);
+	admin_running = &admin;
 	rc = work(&admin);
+	admin_running = nullptr;
 	json_decref(admin.status);
 	fflush(stdout);
 	return output_finish(&admin.out, cli, rc ? cli_fail(cli, &admin.err) : CLI_EXIT_OK);
@@ -148,162 +153,11 @@ int admin_cluster_check(struct admin *admin, const char *own, const char *asked)
 			  "this node is in cluster %s, and not in %s", own, asked);
 }
 
-/* ---- requests ---- */
-
-static int64_t wait_ms(const struct admin *admin)
-{
-	return admin->cli->timeout_ms ?: ADMIN_WAIT_MS;
-}
+/* ---- the status of nodes ---- */
 
 mono_t admin_deadline(const struct admin *admin)
 {
-	return mono_add_ms(clock_now(), wait_ms(admin));
-}
-
-static json_t *addressed(const struct admin *admin, unsigned node, json_t *fields)
-{
-	if (!fields)
-		fields = json_object();
-	if (node && node != admin->self)
-		json_object_set_new(fields, "on", json_string(admin->names[node]));
-	return fields;
-}
-
-int admin_ask(struct admin *admin, unsigned node, const char *op, json_t *fields, json_t **answer)
-{
-	return rpc_client_ask(&clusterd_daemon, op, addressed(admin, node, fields), wait_ms(admin),
-			      answer, &admin->err);
-}
-
-static int answer_await(struct rpc_client *client, mono_t deadline, json_t **answer,
-			struct err *err)
-{
-	int rc = 0, is_final = 0;
-
-	while (rc == 0 && !is_final) {
-		json_t *object = NULL;
-
-		rc = rpc_client_next(client, deadline, &object, err);
-		is_final = rc == 0 && !json_object_get(object, "progress");
-		if (is_final)
-			rc = rpc_answer_judge(object, err);
-		if (is_final && answer)
-			*answer = json_incref(object);
-		json_decref(object);
-	}
-	return rc;
-}
-
-/* `what`: NULL, or the words for a long wait. */
-static int request_make(struct admin *admin, unsigned node, const char *op, json_t *fields,
-			const char *what, json_t **answer)
-{
-	enum { SILENT_MS = 5000 };
-	const mono_t deadline = admin_deadline(admin);
-	const mono_t tell_at = what ? mono_min(deadline, mono_add_ms(clock_now(), SILENT_MS))
-				    : deadline;
-	struct rpc_client *client = NULL;
-	int rc = rpc_client_open(&client, &clusterd_daemon, NULL, deadline, &admin->err);
-	json_int_t id;
-
-	*answer = NULL;
-	if (rc) {
-		json_decref(fields);
-		return rc;
-	}
-	rc = rpc_client_post(client, op, addressed(admin, node, fields), &id, &admin->err)
-		     ?: answer_await(client, tell_at, answer, &admin->err);
-	if (rc == RC_TIMEOUT && !*answer && mono_before(tell_at, deadline)) {
-		admin_say(admin, "waiting", "Waiting for %s ...", what);
-		rc = answer_await(client, deadline, answer, &admin->err);
-	}
-	rpc_client_close(client);
-	return rc;
-}
-
-int admin_try(struct admin *admin, unsigned node, const char *op, json_t *fields, json_t **answer)
-{
-	return request_make(admin, node, op, fields, NULL, answer);
-}
-
-int admin_ask_aloud(struct admin *admin, unsigned node, const char *op, json_t *fields,
-		    const char *what)
-{
-	json_auto_t *answer = NULL;
-
-	return request_make(admin, node, op, fields, what, &answer);
-}
-
-enum { REASON_MS = 10000 }; /* beyond its "wait_ms", for a node to tell what it waits for */
-
-/* All on one connection, for a user has only a few. errs[n] says how node n has answered. */
-static void each_ask(const struct admin *admin, nodes_t nodes, const char *op,
-		     struct err errs[VIEW_SLOTS])
-{
-	const json_int_t wait_ms = mono_left_ms(clock_now(), admin_deadline(admin));
-	const mono_t deadline = mono_add_ms(admin_deadline(admin), REASON_MS);
-	struct rpc_client *client = NULL;
-	json_int_t ids[VIEW_SLOTS] = { 0 };
-	struct err err = { 0 };
-	json_t *object;
-
-	if (nodes)
-		rpc_client_open(&client, &clusterd_daemon, NULL, deadline, &err);
-	FOR_EACH_NODE (n, nodes)
-		if (!err.rc)
-			rpc_client_post(client, op,
-					addressed(admin, n, json_pack("{s:I}", "wait_ms", wait_ms)),
-					&ids[n], &err);
-	while (nodes && !err.rc && rpc_client_next(client, deadline, &object, &err) == 0) {
-		const json_t *id = json_object_get(object, "id");
-
-		/* An answer without an id refuses the connection. */
-		FOR_EACH_NODE (n, json_object_get(object, "ok") ? nodes : 0)
-			if (!json_is_integer(id) || json_integer_value(id) == ids[n]) {
-				rpc_answer_judge(object, &errs[n]);
-				nodes &= ~node_bit(n);
-			}
-		json_decref(object);
-	}
-	FOR_EACH_NODE (n, nodes)
-		errs[n] = err;
-	if (client)
-		rpc_client_close(client);
-}
-
-int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *done)
-{
-	struct err errs[VIEW_SLOTS] = { 0 };
-	int rc = 0;
-
-	each_ask(admin, nodes, op, errs);
-	*done = 0;
-	FOR_EACH_NODE (n, nodes) {
-		if (errs[n].rc == 0)
-			*done |= node_bit(n);
-		else
-			rc = ADMIN_FAIL(admin, errs[n].rc, errs[n].next, "%s %s: %s", op,
-					admin->names[n], errs[n].text);
-	}
-	return rc;
-}
-
-static void refusal_note(struct admin *admin, unsigned node, int rc)
-{
-	if (node && (rc == RC_AUTH || rc == RC_UNSUPPORTED || rc == RC_PROTOCOL))
-		admin->refusing |= node_bit(node);
-}
-
-json_t *admin_status(struct admin *admin, unsigned node)
-{
-	json_t *status = NULL;
-
-	if (rpc_client_ask(&clusterd_daemon, "status", addressed(admin, node, NULL), ANSWER_MS,
-			   &status, &admin->err) == 0)
-		return status;
-	refusal_note(admin, node, admin->err.rc);
-	json_decref(status);
-	return NULL;
+	return mono_add_ms(clock_now(), admin->cli->timeout_ms ?: ADMIN_WAIT_MS);
 }
 
 static int awaits_disk(const json_t *status)
@@ -348,19 +202,6 @@ int admin_is_silence(int rc)
 	return rc && rc != RC_BUSY && rc != RC_PRIVILEGE;
 }
 
-nodes_t admin_silent(struct admin *admin, nodes_t nodes)
-{
-	struct err errs[VIEW_SLOTS] = { 0 };
-	nodes_t silent = 0;
-
-	each_ask(admin, nodes, "status", errs);
-	FOR_EACH_NODE (n, nodes) {
-		silent |= admin_is_silence(errs[n].rc) ? node_bit(n) : 0;
-		refusal_note(admin, n, errs[n].rc);
-	}
-	return silent;
-}
-
 int admin_look(struct admin *admin)
 {
 	json_decref(admin->status);
@@ -384,61 +225,6 @@ void admin_know(struct admin *admin, const struct cluster_conf *conf)
 	admin->nodes = conf->node_set;
 	FOR_EACH_NODE (n, admin->nodes)
 		snprintf(admin->names[n], sizeof admin->names[n], "%s", conf->nodes[n].name);
-}
-
-/* ---- waiting ---- */
-
-/* What holds a node up, by its status; "": nothing is known. */
-static const char *hindrance_of(const json_t *status)
-{
-	if (member_text(status, "why")[0] ||
-	    !member_is_true(json_object_get(status, "config"), "log_differs"))
-		return member_text(status, "why");
-	return member_text(status, "restart_why")[0]
-		       ? member_text(status, "restart_why")
-		       : "it has not written the new file yet; its disk may be full or slow";
-}
-
-int admin_await(struct admin *admin, unsigned node, const char *what,
-		int (*test)(const json_t *status, const void *context), const void *context)
-{
-	mono_t deadline = admin_deadline(admin), tell_at = mono_add_ms(clock_now(), QUIET_MS);
-	const char *name = node ? admin->names[node] : "this node";
-	char why[sizeof admin->err.text], told[sizeof why] = "";
-
-	for (;;) {
-		json_t *status = admin_status(admin, node);
-		int is_done = status && (!test || test(status, context));
-
-		if (!status && admin->err.rc == RC_PRIVILEGE)
-			return RC_PRIVILEGE;
-		snprintf(why, sizeof why, "%s", status ? hindrance_of(status) : admin->err.text);
-		json_decref(status);
-		if (is_done)
-			return 0;
-		if (mono_reached(clock_now(), deadline))
-			return ADMIN_FAIL(admin, RC_TIMEOUT, "see holdfast status",
-					  "waited in vain for %s to %s%s%s", name, what,
-					  why[0] ? ": " : "", why);
-		if (mono_reached(clock_now(), tell_at) && why[0] && strcmp(why, told) != 0) {
-			cli_warn(admin->cli, "waiting for %s to %s: %s", name, what, why);
-			memcpy(told, why, sizeof told);
-		}
-		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
-	}
-}
-
-static int is_member(const json_t *status, const void *)
-{
-	return member_is(status, "state", "member") && member_is_true(status, "quorate");
-}
-
-int admin_await_members(struct admin *admin, nodes_t nodes)
-{
-	FOR_EACH_NODE (n, nodes)
-		if (admin_await(admin, n, "become a member", is_member, NULL))
-			return admin->err.rc;
-	return 0;
 }
 
 /* ---- names ---- */

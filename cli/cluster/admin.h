@@ -68,12 +68,15 @@ int admin_ask(struct admin *admin, unsigned node, const char *op, json_t *fields
 /* The same, but *answer gets a refusal too. It is NULL if nothing came. */
 int admin_try(struct admin *admin, unsigned node, const char *op, json_t *fields, json_t **answer);
 
-/* The same without an answer. After 5 s it says "Waiting for `what` ...". */
+/* The same without an answer. `what` completes "waiting for ", if the answer is slow. */
 int admin_ask_aloud(struct admin *admin, unsigned node, const char *op, json_t *fields,
 		    const char *what);
 
 /* The same request to several nodes at once. *done are those that have carried it out. */
 int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *done);
+
+/* Would they carry it out? It fails as the real request would. */
+int admin_preview_all(struct admin *admin, nodes_t nodes, const char *op);
 
 /* The status of a node; NULL, with admin->err, if it does not answer. */
 json_t *admin_status(struct admin *admin, unsigned node);

@@ -24,7 +24,7 @@ static struct {
 } given;
 
 const struct option_row setup_node_options[] = {
-	{ "node", 0, "NAME", "which node this is, if neither its name nor its address tells",
+	{ "node", 0, "NAME", "which node this is, if neither host name nor address identifies it",
 	  .text = &given.node },
 	{ 0 },
 };
@@ -272,9 +272,8 @@ static int first_view_make(struct admin *admin, unsigned creator)
 	if (rc)
 		return rc;
 	arbiters_tell(admin, creator);
-	rc = admin_ask_aloud(
-		admin, creator, "create", NULL,
-		"the first view, which needs each node and arbiter; see holdfast status");
+	rc = admin_ask_aloud(admin, creator, "create", NULL,
+			     "the first view, which needs each node and arbiter");
 	return rc == RC_BUSY ? admin_await(admin, creator, "make a view", has_view, NULL) : rc;
 }
 

@@ -5,6 +5,7 @@
 #include "cli/cm/check.h"
 
 #include "base/timing_cluster.h"
+#include "cli/cluster/admin_wait.h"
 #include "cli/cluster/disk_checks.h"
 #include "cli/cluster/setup.h"
 #include "cli/cluster/span.h"
@@ -237,7 +238,7 @@ static int watchdogs_check(struct admin *admin, const struct check *check)
 
 int check_submit(struct admin *admin, const struct check *check, int is_preview, json_t **answer)
 {
-	mono_t deadline = admin_deadline(admin);
+	struct admin_wait wait = admin_wait_begin(admin);
 
 	if (watchdogs_check(admin, check) || claims_check_guards(admin, &check->draft.conf))
 		return admin->err.rc;
@@ -247,8 +248,11 @@ int check_submit(struct admin *admin, const struct check *check, int is_preview,
 					     "replaces", check->replaces, "preview", is_preview),
 				   answer);
 
-		if (rc != RC_BUSY || mono_reached(clock_now(), deadline))
+		if (rc != RC_BUSY)
 			return rc;
+		if (admin_wait_check(admin, &wait, admin->err.text,
+				     "the cluster to accept a change"))
+			return admin->err.rc;
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
 }
@@ -468,7 +472,8 @@ static void arbiters_await(struct admin *admin, unsigned node)
 
 static int node_await(struct admin *admin, unsigned node)
 {
-	if (admin_await(admin, node, "put the configuration in force", is_in_force, &node))
+	if (admin_await_unless_gone(admin, node, "put the configuration in force", is_in_force,
+				    &node))
 		return admin->err.rc;
 	if (awaited.is_overtaken)
 		return ADMIN_FAIL(admin, RC_STATE, "see cmgetconf",
@@ -490,6 +495,7 @@ int check_await(struct admin *admin, const char *hash, nodes_t *members)
 	FOR_EACH_NODE (n, awaited.members & ~node_bit(admin->self))
 		if (node_await(admin, n))
 			return admin->err.rc;
+	members_look();
 	*members = awaited.members;
 	return 0;
 }

@@ -141,7 +141,8 @@ static int removed_halt(struct admin *admin, nodes_t removed, nodes_t *halted)
 					   ADMIN_NAMES(admin, removed));
 }
 
-/* Only a view can change the configuration (S3). So the nodes form one in which nothing starts. */
+/* Only a view can change the configuration (S3). So the nodes form one in which nothing starts.
+ * A preview only checks that they could, and leaves the work undone. */
 static int meeting_hold(struct admin *admin, nodes_t removed, int (*work)(struct admin *admin))
 {
 	const size_t staying = nodes_count(admin->nodes & ~removed);
@@ -151,6 +152,8 @@ static int meeting_hold(struct admin *admin, nodes_t removed, int (*work)(struct
 
 	if (admin_nodes_check(admin, admin->nodes))
 		return admin->err.rc;
+	if (cm_given.is_preview)
+		return admin_preview_all(admin, admin->nodes, "run-idle");
 	admin_say(admin, "waiting", "The nodes meet to take the change. Nothing starts on them.");
 	rc = admin_ask_all(admin, admin->nodes, "run-idle", &started) || setup_first_view(admin) ||
 	     admin_await_members(admin, admin->nodes) || removed_halt(admin, removed, &halted) ||
@@ -203,19 +206,29 @@ static int has_formed(struct admin *admin)
 	return has;
 }
 
+/* A cluster without quorum refuses a change, unless it is new or all its nodes can meet. */
+static int cluster_preview(struct admin *admin)
+{
+	if (check.is_halted && meeting_hold(admin, 0, change))
+		return admin->err.rc;
+	if (check.is_same && admin_look(admin) == 0 && !member_is_true(admin->status, "quorate") &&
+	    has_formed(admin) && same_apply(admin))
+		return admin->err.rc;
+	admin_say(admin, "preview", "Would %s cluster %s.",
+		  check.is_same		    ? "change nothing in"
+		  : check.applied.conf.name ? "modify"
+					    : "create",
+		  check.draft.conf.name);
+	return 0;
+}
+
 static int cluster_apply(struct admin *admin)
 {
 	check.shows_chain = cm_given.is_verbose;
 	if (check_run(admin, &check))
 		return admin->err.rc;
-	if (cm_given.is_preview) {
-		admin_say(admin, "preview", "Would %s cluster %s.",
-			  check.is_same		    ? "change nothing in"
-			  : check.applied.conf.name ? "modify"
-						    : "create",
-			  check.draft.conf.name);
-		return 0;
-	}
+	if (cm_given.is_preview)
+		return cluster_preview(admin);
 	if (check.is_halted)
 		return admin_consent(admin, QUESTION)
 			       ?: meeting_hold(admin,
@@ -270,14 +283,18 @@ static int apply(struct admin *admin)
 		return files_check_alone(admin, &check.draft.conf);
 	if (admin_look(admin))
 		return admin->err.rc;
-	if (cm_given.is_preview && !member_is_true(admin->status, "quorate"))
+	if (cm_given.is_preview && is_new(admin))
 		return files_check(admin);
 	/* The nodes of a new cluster wait for its first view. */
 	if (is_new(admin) &&
 	    (admin_ask_all(admin, admin->nodes, "halt", &halted) || admin_look(admin)))
 		return admin->err.rc;
 	files.start_later = check_all_halted(admin);
-	return files.start_later ? meeting_hold(admin, 0, packages_apply) : packages_apply(admin);
+	if (!files.start_later)
+		return packages_apply(admin);
+	if (meeting_hold(admin, 0, packages_apply))
+		return admin->err.rc;
+	return cm_given.is_preview ? files_check(admin) : 0;
 }
 
 static int run(struct cli *cli)

@@ -7,6 +7,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "cli/cluster/admin_wait.h"
 #include "cli/cluster/draft.h"
 #include "cli/cm/commands.h"
 #include "cli/package/files.h"
@@ -82,14 +83,15 @@ static int idle_check(struct admin *admin, nodes_t nodes)
 /* This node comes last, because it carries the requests. Its clusterd must be gone before a new one can start. */
 static int nodes_forget(struct admin *admin, nodes_t nodes)
 {
-	mono_t deadline = admin_deadline(admin);
+	struct admin_wait wait = admin_wait_begin(admin);
 	nodes_t done;
 
 	if (admin_ask_all(admin, nodes, "halt", &done) ||
 	    admin_ask_all(admin, nodes & ~node_bit(admin->self), "delete", &done) ||
 	    admin_ask(admin, 0, "delete", NULL, NULL))
 		return admin->err.rc;
-	while (!admin_silent(admin, node_bit(admin->self)) && mono_before(clock_now(), deadline))
+	while (!admin_silent(admin, node_bit(admin->self)) &&
+	       admin_wait_check(admin, &wait, "", "clusterd to exit") == 0)
 		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
 	return 0;
 }

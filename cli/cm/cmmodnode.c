@@ -9,8 +9,9 @@
 static int pauses, resumes;
 
 static const struct option_row options[] = {
-	{ "pause", 'p', NULL, "it keeps what it runs, and takes nothing new", .flag = &pauses },
-	{ "resume", 'r', NULL, "it takes work again", .flag = &resumes },
+	{ "pause", 'p', NULL, "the node keeps its packages, and starts no new ones",
+	  .flag = &pauses },
+	{ "resume", 'r', NULL, "the node accepts packages again", .flag = &resumes },
 	{ .rows = cm_change_options },
 	{ 0 },
 };
@@ -25,14 +26,13 @@ static int modify(struct admin *admin)
 	FOR_EACH_NODE (n, nodes) {
 		const char *name = admin->names[n];
 
-		if (cm_given.is_preview) {
-			admin_say(admin, "preview", "Node %s would be %s.", name, word);
-			continue;
-		}
 		if (admin_ask(admin, 0, "pause",
-			      json_pack("{s:s, s:b}", "node", name, "paused", pauses), NULL))
+			      json_pack("{s:s, s:b, s:b}", "node", name, "paused", pauses,
+					"preview", cm_given.is_preview),
+			      NULL))
 			return admin->err.rc;
-		admin_say(admin, word, "Node %s is %s.", name, word);
+		admin_say(admin, cm_given.is_preview ? "preview" : word, "Node %s %s %s.", name,
+			  cm_given.is_preview ? "would be" : "is", word);
 	}
 	if (cm_given.is_preview)
 		packages_foretell(admin, pauses ? "pause" : "join",

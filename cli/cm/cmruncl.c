@@ -3,6 +3,7 @@
  * cmruncl.c - start a cluster that is down.
  */
 #include "cli/cluster/absent.h"
+#include "cli/cluster/admin_wait.h"
 #include "cli/cluster/setup.h"
 #include "cli/cm/commands.h"
 #include "cli/cm/halt.h"
@@ -14,9 +15,11 @@ static unsigned names_count;
 static int ignored;
 
 static const struct option_row options[] = {
-	{ "node", 'n', "NODE", "only these; each of the others must be halted, or proven off",
-	  .list = names, .count = &names_count, .most = CLUSTER_NODES_MAX },
-	{ "force", 'f', NULL, "has no effect: it proves nothing", .flag = &ignored },
+	{ "node", 'n', "NODE",
+	  "start only these nodes; each other node must be halted, or proven off", .list = names,
+	  .count = &names_count, .most = CLUSTER_NODES_MAX },
+	{ "force", 'f', NULL, "has no effect: it does not prove that the other nodes are off",
+	  .flag = &ignored },
 	{ "yes", 'y', NULL, "cut the power of the others without asking", .flag = &cli_given.yes },
 	{ .rows = cm_probe_options },
 	{ .rows = cm_change_options },
@@ -100,10 +103,11 @@ static unsigned best_find(struct admin *admin, nodes_t nodes)
 static void idle_await(struct admin *admin, nodes_t idle)
 {
 	enum { WAIT_MS = 10000, LOOK_MS = 100 };
-	const mono_t until = mono_add_ms(clock_now(), WAIT_MS);
+	struct admin_wait wait = admin_wait_begin(admin);
 
+	wait.deadline = mono_add_ms(wait.began, WAIT_MS);
 	FOR_EACH_NODE (n, idle)
-		while (mono_before(clock_now(), until)) {
+		while (admin_wait_check(admin, &wait, "", "%s to join", admin->names[n]) == 0) {
 			json_t *status = admin_status(admin, n);
 			const int waits = status && !member_is_true(status, "quorate");
 
@@ -169,7 +173,13 @@ static int start(struct admin *admin)
 	    (nodes == admin->nodes ? admin_names_check : admin_nodes_check)(admin, nodes))
 		return admin->err.rc;
 	absent = admin->nodes & ~nodes;
+	if (halted_find(admin, absent, &halted) || admin_nodes_check(admin, halted) ||
+	    votes_check(admin, nodes, halted))
+		return admin->err.rc;
 	if (cm_given.is_preview) {
+		if (admin_preview_all(admin, nodes, "run") ||
+		    admin_preview_all(admin, halted, "run-idle"))
+			return admin->err.rc;
 		admin_say(admin, "preview", "Would start %s%s%s.", ADMIN_NAMES(admin, nodes),
 			  absent ? ", after proof that nothing runs on " : "",
 			  absent ? ADMIN_NAMES(admin, absent) : "");
@@ -178,12 +188,7 @@ static int start(struct admin *admin)
 	}
 	if (cm_given.is_verbose)
 		admin_say(admin, "waiting", "Waiting for the cluster to form ...");
-	if (!absent)
-		return setup_form(admin);
-	if (halted_find(admin, absent, &halted) || admin_nodes_check(admin, halted) ||
-	    votes_check(admin, nodes, halted))
-		return admin->err.rc;
-	return part_start(admin, nodes, halted);
+	return absent ? part_start(admin, nodes, halted) : setup_form(admin);
 }
 
 static int run(struct cli *cli)

@@ -18,7 +18,8 @@ static int start(struct admin *admin)
 
 	if ((cm_given.is_preview ? admin_look : setup_start)(admin) ||
 	    admin_choose_args(admin, node_bit(admin->self), &nodes) ||
-	    admin_ask_all(admin, nodes, cm_given.is_preview ? "status" : "run", &running))
+	    (cm_given.is_preview ? admin_preview_all(admin, nodes, "run")
+				 : admin_ask_all(admin, nodes, "run", &running)))
 		return admin->err.rc;
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would start %s.", ADMIN_NAMES(admin, nodes));

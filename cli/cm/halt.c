@@ -4,6 +4,7 @@
  */
 #include "cli/cm/halt.h"
 
+#include "cli/cluster/admin_wait.h"
 #include "cli/package/change.h"
 #include "host/clock.h"
 
@@ -14,7 +15,8 @@ static int is_warned; /* with -f, that members lose their quorum */
 int halt_detaches;
 
 const struct option_row halt_options[] = {
-	{ "force", 'f', NULL, "also stop what runs there, unless detached or by hand",
+	{ "force", 'f', NULL,
+	  "also stop running packages, except those detached or started by hand",
 	  .flag = &is_forced },
 	{ "detach", 'd', NULL, "leave the packages running, without the cluster",
 	  .flag = &halt_detaches },
@@ -192,13 +194,17 @@ int halt_ask(struct admin *admin, nodes_t nodes, nodes_t *halted)
 {
 	const char *op = is_warned ? "halt-anyway" : "halt";
 	int rc = admin_ask_all(admin, nodes, op, halted);
-	const mono_t until = mono_add_ms(clock_now(), RESTART_MS);
+	struct admin_wait wait = admin_wait_begin(admin);
 
+	wait.deadline = mono_add_ms(wait.began, RESTART_MS);
 	/* A clusterd drops its connections when it takes a new configuration. And one may have waited for another of these. */
 	while ((rc == RC_UNREACHABLE || (rc == RC_STATE && *halted)) &&
-	       mono_before(clock_now(), until)) {
+	       mono_before(clock_now(), wait.deadline)) {
 		nodes_t more;
 
+		/* The answer to the last try counts, not that the time is up. */
+		(void)admin_wait_check(admin, &wait, admin->err.text, "%s to halt",
+				       ADMIN_NAMES(admin, nodes & ~*halted));
 		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
 		rc = admin_ask_all(admin, nodes & ~*halted, op, &more);
 		*halted |= more;
@@ -233,18 +239,16 @@ static int is_stopping(struct admin *admin, const json_t *survey, nodes_t nodes)
 static int packages_stop(struct admin *admin, nodes_t nodes, json_t **survey, nodes_t *halted)
 {
 	const uint32_t given_ms = admin->cli->timeout_ms;
-	const mono_t deadline = given_ms ? admin_deadline(admin) : MONO_NEVER;
+	struct admin_wait wait = admin_wait_begin(admin);
 	int rc;
 
+	if (!given_ms)
+		wait.deadline = MONO_NEVER;
 	admin->cli->timeout_ms = FIRST_WAIT_MS;
 	rc = halt_ask(admin, nodes, halted);
 	admin->cli->timeout_ms = given_ms;
 	if (rc != RC_TIMEOUT)
 		return rc;
-	admin_say(admin, "waiting",
-		  "  waiting for the packages on %s to stop; if that lasts, see holdfast package "
-		  "list, and whether packaged runs there",
-		  ADMIN_NAMES(admin, nodes & ~*halted));
 	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS))) {
 		json_t *now = packages_survey(admin->status, NULL, &admin->err);
 
@@ -254,10 +258,9 @@ static int packages_stop(struct admin *admin, nodes_t nodes, json_t **survey, no
 		rc = is_stopping(admin, now, nodes);
 		if (rc <= 0)
 			return rc;
-		if (mono_reached(clock_now(), deadline))
-			return ADMIN_FAIL(admin, RC_TIMEOUT, "the halt goes on; see cmviewcl",
-					  "packages still stop on %s",
-					  ADMIN_NAMES(admin, nodes & ~*halted));
+		if (admin_wait_check(admin, &wait, "", "the packages on %s to stop",
+				     ADMIN_NAMES(admin, nodes & ~*halted)))
+			return admin->err.rc;
 	}
 }
 
@@ -425,6 +428,21 @@ static void successors_await(struct admin *admin, nodes_t nodes)
 		json_decref(admin_status_with_disk(admin, n));
 }
 
+int halt_foresee(struct admin *admin, nodes_t nodes)
+{
+	nodes_t stranded = 0;
+
+	is_forced = 1;
+	FOR_EACH_NODE (n, nodes) {
+		json_auto_t *status = admin_status(admin, n);
+
+		if (!status || spared_check(admin, status) ||
+		    votes_check(admin, status, nodes, &stranded))
+			return admin->err.rc;
+	}
+	return 0;
+}
+
 int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 {
 	const int has_packages = member_is_true(admin->status, "packages") ||
@@ -452,6 +470,8 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 		running |= member_is(status, "state", "halted") ? 0 : node_bit(n);
 		json_decref(status);
 	}
+	if (rc == 0 && cm_given.is_preview)
+		rc = admin_preview_all(admin, nodes, "halt");
 	if (rc == 0 && halt_detaches && member_count(survey, "packages"))
 		rc = nodes_detach(admin, running);
 	if (rc == 0 && cm_given.is_preview) {

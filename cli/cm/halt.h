@@ -16,6 +16,9 @@ extern int halt_detaches; /* -d */
  * and no member may stay behind without quorum, unless the whole cluster is to halt (is_all). */
 int halt_nodes(struct admin *admin, nodes_t nodes, int is_all);
 
+/* For `holdfast package plan`: the refusals and warnings that cmhaltnode -f has for these nodes. */
+int halt_foresee(struct admin *admin, nodes_t nodes);
+
 /* Only the request. *halted are those that have. RC_STATE: one has joined again, for other members would lose their quorum. */
 int halt_ask(struct admin *admin, nodes_t nodes, nodes_t *halted);
 

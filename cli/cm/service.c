@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cli/cluster/admin_wait.h"
 #include "cli/cm/commands.h"
 #include "failover/client/keeper_io.h"
 #include "host/clock.h"
@@ -64,7 +65,7 @@ static int wish_look(struct admin *admin, const struct keeper_wish *wish)
 int service_wish(struct admin *admin, const char *service, struct keeper_wish *wish)
 {
 	const char *own = getenv("SG_PACKAGE_NAME"), *file;
-	const mono_t until = admin_deadline(admin);
+	struct admin_wait wait = admin_wait_begin(admin);
 	struct keeper_wish former;
 	int rc;
 
@@ -94,14 +95,15 @@ int service_wish(struct admin *admin, const char *service, struct keeper_wish *w
 	wish->serial = former.serial + 1;
 	if (!*wish->command)
 		memcpy(wish->command, former.command, sizeof wish->command);
+	admin_pending_set(admin, "the keeper goes on with the request; see holdfast package log");
 	if (keeper_record_put(found.package, file, fields_pack(keeper_wish_fields, wish)))
 		return ADMIN_FAIL(admin, RC_INTERNAL, "make room in /run", "service %s: %s",
 				  service, strerror(errno));
 	keeper_ring(found.package);
 	while ((rc = wish_look(admin, wish)) > 0) {
-		if (mono_reached(clock_now(), until))
-			return ADMIN_FAIL(admin, RC_TIMEOUT, "see holdfast package log",
-					  "service %s: its keeper has not finished", service);
+		if (admin_wait_check(admin, &wait, "", "service %s to %s", service,
+				     wish->is_to_run ? "start" : "stop"))
+			return admin->err.rc;
 		clock_sleep_until(mono_add_ms(clock_now(), LOOK_MS));
 	}
 	if (rc == 0 && (cm_given.is_verbose || admin->cli->json))

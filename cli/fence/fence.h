@@ -94,6 +94,9 @@ extern struct fence_given {
 extern const struct option_row fence_history_options[]; /* fence_history.c */
 extern const struct option_row fence_ack_options[];	/* fence_ack.c */
 
+/* What neither --yes nor --dry-run gets past. Returns 0, or the exit status after a message. */
+int fence_refuse(const struct fence_run *run, enum fencer_op op);
+
 /* Ask before a power cut that may be a mistake; fence_confirm.c. Each returns 0 to go on, or the
  * exit status after a message. _shared asks if the file gives an outlet to another target too.
  * _outlets asks if a test has shown that an outlet may feed another machine. */

@@ -98,19 +98,26 @@ static int cluster_allows_test(const struct fence_run *run)
 	return allows;
 }
 
+int fence_refuse(const struct fence_run *run, enum fencer_op op)
+{
+	const char *self = self_find(run);
+
+	if (op != FENCER_TEST_REAL)
+		return 0;
+	if (self)
+		return cli_usage(run->cli,
+				 "%s is this machine, and nobody would switch it on again; "
+				 "test it for real from another one",
+				 self);
+	return cluster_allows_test(run) ? 0 : CLI_EXIT_NOT;
+}
+
 int fence_confirm(const struct fence_run *run, enum fencer_op op)
 {
 	const char *self = self_find(run);
 	int is_test = op == FENCER_TEST_REAL, is_cut = op == FENCER_OFF || op == FENCER_REBOOT;
 	char names[NAMES_MAX], wanted[ANSWER_MAX];
 
-	if (is_test && self)
-		return cli_usage(run->cli,
-				 "%s is this machine, and nobody would switch it on again; "
-				 "test it for real from another one",
-				 self);
-	if (is_test && !cluster_allows_test(run))
-		return CLI_EXIT_NOT;
 	if (run->cli->yes || !(is_test || (is_cut && (fence_given.all || self))))
 		return 0;
 	if (!ask_is_possible())

@@ -84,7 +84,9 @@ int fence_operate(const struct cli *cli, enum fencer_op op,
 
 	if (status)
 		return status;
-	status = fence_given.dry_run ? fence_plan_show(&run, op) : act(&run, op);
+	status = fence_refuse(&run, op);
+	if (status == 0)
+		status = fence_given.dry_run ? fence_plan_show(&run, op) : act(&run, op);
 	status = output_finish(&run.out, cli, status);
 	fence_run_close(&run);
 	return status;

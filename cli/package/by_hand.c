@@ -11,6 +11,7 @@
 
 #include "base/crc32c.h"
 #include "cli/cluster/absent.h"
+#include "cli/cluster/admin_wait.h"
 #include "cli/cluster/draft.h"
 #include "cli/common/ask.h"
 #include "cluster/client/event.h"
@@ -137,7 +138,7 @@ int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf)
 		return ADMIN_FAIL(admin, RC_CANCELLED,
 				  "make sure, and then type this node's name and \"is clear\"",
 				  "package %s may have left something on %s", name, node);
-	by_hand_record(admin, "vouches for the end of", "");
+	by_hand_record(admin, "confirms the stop of", "");
 	if (absent_drain(admin, conf, node_bit(admin->self)))
 		return admin->err.rc;
 	/* It may have been started again meanwhile. */
@@ -164,10 +165,11 @@ static int is_replaced(const char *name)
 int by_hand_await(struct admin *admin, enum copy_state wanted)
 {
 	const char *name = admin->cli->args[0];
-	mono_t deadline = admin_deadline(admin);
+	struct admin_wait wait = admin_wait_begin(admin);
 	struct keeper_report report;
 	char told[sizeof report.text] = "";
 
+	admin_pending_set(admin, "the keeper goes on with the request; see holdfast package list");
 	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS))) {
 		/* S1: packaged also takes the report of a stop that has failed. */
 		if (keeper_read(name, &report, NULL) ||
@@ -178,7 +180,6 @@ int by_hand_await(struct admin *admin, enum copy_state wanted)
 		if (report.state == wanted && (wanted != COPY_HALTED || !report.is_alive))
 			return 0;
 		if (!report.is_alive || report.state == COPY_BLOCKED ||
-		    mono_reached(clock_now(), deadline) ||
 		    (wanted == COPY_RUNNING && report.state == COPY_FAILING))
 			return ADMIN_FAIL(
 				admin, RC_STATE,
@@ -189,5 +190,8 @@ int by_hand_await(struct admin *admin, enum copy_state wanted)
 		if (report.text[0] && strcmp(report.text, told) != 0)
 			admin_say(admin, "progress", "  %s", report.text);
 		memcpy(told, report.text, sizeof told);
+		if (admin_wait_check(admin, &wait, report.text, "package %s to %s", name,
+				     wanted == COPY_HALTED ? "stop" : "start"))
+			return admin->err.rc;
 	}
 }

@@ -6,17 +6,13 @@
 
 #include <stdlib.h>
 
+#include "cli/package/change_wait.h"
 #include "host/clock.h"
 
 enum {
 	LOOK_FIRST_MS = 20,
-	LOOK_MOST_MS = 300,
-	TELL_EVERY_MS = 3000,
-	LINGER_MS = 1000,
-	LINGERS_MOST = 5, /* a service may have restarts without end */
 	LOG_LINES = 10,
-	LOGS_MOST = 2,	   /* a wrong setting fails alike on all nodes */
-	OUTAGE_MS = 60000, /* for so long daemons may restart, and views change */
+	LOGS_MOST = 2, /* a wrong setting fails alike on all nodes */
 };
 
 struct change_given change_given;
@@ -24,7 +20,7 @@ struct change_given change_given;
 static int (*work_given)(struct admin *admin);
 
 const struct option_row change_options[] = {
-	{ "preview", 0, NULL, "tell what would happen, and change nothing",
+	{ "preview", 0, NULL, "show what would happen, and change nothing",
 	  .flag = &cm_given.is_preview },
 	{ "timeout", 't', "SECONDS", "the limit of each wait; default: 900",
 	  .seconds = &cli_given.timeout_ms, .least = 1, .most = TIMEOUT_MAX_MS },
@@ -61,74 +57,7 @@ int change_run(struct cli *cli, int (*work)(struct admin *admin))
 	return admin_run(cli, work_begin);
 }
 
-/* ---- progress ---- */
-
-static int is_among(const json_t *names, const char *name)
-{
-	const json_t *it;
-	size_t i;
-
-	json_array_foreach (names, i, it) {
-		if (strcmp(json_string_value(it), name) == 0)
-			return 1;
-	}
-	return 0;
-}
-
-/* Two looks do not show the order of what has happened between them. This is the likely one. */
-enum rank { RANK_WAS_HALTING, RANK_HALTED, RANK_OTHER, RANKS };
-
-static enum rank rank_of(const json_t *copy, const json_t *former)
-{
-	if (!member_is(copy, "state", "halted"))
-		return RANK_OTHER;
-	return package_has_copy(former, member_text(copy, "name"), "halting") ? RANK_WAS_HALTING
-									      : RANK_HALTED;
-}
-
-unsigned change_tell(struct admin *admin, const json_t *names, const json_t *before,
-		     const json_t *now)
-{
-	unsigned count = 0;
-	json_t *package, *copy;
-	size_t i, k;
-
-	for (enum rank rank = 0; rank < RANKS; rank++) {
-		json_array_foreach (json_object_get(now, "packages"), i, package) {
-			const char *name = member_text(package, "name");
-			const json_t *former = member_named(before, "packages", name);
-
-			if (names && !is_among(names, name))
-				continue;
-			json_array_foreach (json_object_get(package, "nodes"), k, copy) {
-				const char *node = member_text(copy, "name"),
-					   *state = member_text(copy, "state");
-
-				if (rank_of(copy, former) != rank ||
-				    (member_named(former, "nodes", node)
-					     ? package_has_copy(former, node, state)
-					     : rank != RANK_OTHER))
-					continue;
-				count++;
-				output_line(&admin->out, STYLE_FAINT, "  %s on %s: %s", name, node,
-					    state);
-				output_object(&admin->out, json_pack("{s:s, s:s, s:s, s:s}", "kind",
-								     "progress", "package", name,
-								     "node", node, "state", state));
-			}
-		}
-	}
-	fflush(stdout);
-	return count;
-}
-
 /* ---- the outcome ---- */
-
-static int is_up(const json_t *package, const char *node)
-{
-	return package_has_copy(package, node, "running") ||
-	       package_has_copy(package, node, "promoted");
-}
 
 /* S1: a lost copy may still run, and so may what a halted one has left. NULL stands for any node. */
 static int may_run(const json_t *package, const char *node)
@@ -169,16 +98,17 @@ static int is_reached(const json_t *package, const json_t *former, enum change_g
 		return 0;
 	if (goal == GOAL_NO_FAULT)
 		return !member_is(package, "state", "failed") &&
+		       !member_is(package, "state", "lost") &&
 		       (former || !change_given.lingers || !lacks_network_everywhere(package));
 	for (unsigned i = 0; i < change_given.nodes_count; i++)
 		if (goal == GOAL_DOWN ? may_run(package, change_given.nodes[i])
-				      : !is_up(package, change_given.nodes[i]))
+				      : !package_is_up(package, change_given.nodes[i]))
 			return 0;
 	if (change_given.nodes_count)
 		return 1;
 	if (goal == GOAL_DOWN)
 		return !may_run(package, NULL);
-	return is_up(package, NULL) &&
+	return package_is_up(package, NULL) &&
 	       (goal == GOAL_UP ||
 		!json_equal(json_object_get(package, "on"), json_object_get(former, "on")));
 }
@@ -276,8 +206,8 @@ static void logs_tell(struct admin *admin, const json_t *package)
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
 		const char *node = member_text(copy, "name");
 
-		if (member_text(copy, "failure")[0] && !is_up(package, node) && is_given(node) &&
-		    count++ < LOGS_MOST)
+		if (member_text(copy, "failure")[0] && !package_is_up(package, node) &&
+		    is_given(node) && count++ < LOGS_MOST)
 			log_tell(admin, member_text(package, "name"), node);
 	}
 }
@@ -346,16 +276,17 @@ static void failures_tell(struct admin *admin, const json_t *package, const json
 			admin_say(admin, "warning",
 				  "warning: %s has failed on %s; see holdfast package log %s", name,
 				  node, name);
-		if (member_is_true(copy, "switching") && !is_up(package, node) &&
+		if (member_is_true(copy, "switching") && !package_is_up(package, node) &&
 		    json_is_false(
 			    json_object_get(member_named(former, "nodes", node), "switching")))
 			admin_say(admin, "note", "%s may run on %s again.", name, node);
-		if (is_up(former, node) && member_is(copy, "state", "halted") &&
+		if (package_is_up(former, node) && member_is(copy, "state", "halted") &&
 		    member_is_true(copy, "up"))
 			kill_tell(admin, name, node);
-		if (change_given.lingers && is_up(package, node) && !is_up(former, node))
+		if (change_given.lingers && package_is_up(package, node) &&
+		    !package_is_up(former, node))
 			restarts_tell(admin, name, node);
-		if (member_is_true(package, "maintenance") && is_up(package, node))
+		if (member_is_true(package, "maintenance") && package_is_up(package, node))
 			ended_tell(admin, name, node);
 	}
 }
@@ -392,26 +323,41 @@ static void next_find(const json_t *package, char *next, size_t size)
 	}
 }
 
-static int outcome_judge(struct admin *admin, const json_t *package, const json_t *former,
-			 enum change_goal goal)
+static bool is_success(const json_t *package, const json_t *former, enum change_goal goal)
+{
+	return is_reached(package, former, goal) &&
+	       !((goal == GOAL_DOWN || goal == GOAL_NO_FAULT) &&
+		 change_has_halted_badly(package, former));
+}
+
+/* Print the warnings and log lines that come before the verdict. This asks other nodes. */
+static void outcome_explain(struct admin *admin, const json_t *package, const json_t *former,
+			    enum change_goal goal)
 {
 	const char *name = member_text(package, "name");
-	int is_good = is_reached(package, former, goal) &&
-		      !((goal == GOAL_DOWN || goal == GOAL_NO_FAULT) &&
-			change_has_halted_badly(package, former));
-	char on[ADMIN_NAMES_BYTES], why[300] = "", next[sizeof admin->err.next], text[1200];
-	json_t *object = json_deep_copy(package);
 
-	package_where(package, on);
-	if (is_good && change_has_halted_badly(package, former))
+	if (!is_success(package, former, goal)) {
+		if (goal != GOAL_DOWN)
+			logs_tell(admin, package);
+		return;
+	}
+	if (change_has_halted_badly(package, former))
 		admin_say(admin, "warning",
 			  "warning: a stop of %s has failed, and its last writes may be lost; see "
 			  "holdfast package log %s",
 			  name, name);
-	if (is_good)
-		failures_tell(admin, package, former);
-	else if (goal != GOAL_DOWN)
-		logs_tell(admin, package);
+	failures_tell(admin, package, former);
+}
+
+static int outcome_judge(struct admin *admin, const json_t *package, const json_t *former,
+			 enum change_goal goal)
+{
+	const char *name = member_text(package, "name");
+	const bool is_good = is_success(package, former, goal);
+	char on[ADMIN_NAMES_BYTES], why[300] = "", next[sizeof admin->err.next], text[1200];
+	json_t *object = json_deep_copy(package);
+
+	package_where(package, on);
 	if (!is_good || (goal == GOAL_NO_FAULT && !on[0]))
 		package_reason(package, !is_good, why, sizeof why);
 	snprintf(text, sizeof text, "%s %s %s%s%s%s%s%s", name,
@@ -423,7 +369,7 @@ static int outcome_judge(struct admin *admin, const json_t *package, const json_
 	object_put_boolean(&admin->out, object, "ok", is_good);
 	output_object(&admin->out, object);
 	next_find(package, next, sizeof next);
-	if (!is_good && !why[0] && is_up(package, NULL))
+	if (!is_good && !why[0] && package_is_up(package, NULL))
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast status, and holdfast package why",
 				  "not done: package %s", text);
 	if (!is_good)
@@ -432,141 +378,23 @@ static int outcome_judge(struct admin *admin, const json_t *package, const json_
 	return 0;
 }
 
-static int has_ended_revoked(const json_t *package)
-{
-	return member_is_true(package, "settled") && !member_count(package, "on") &&
-	       package_flagged_node(package, "revoked");
-}
-
-/* The first of them that is not settled. One that is blocked or revoked may stay so, and hold up all the others. */
-static const json_t *busy_find(const json_t *survey, const json_t *names)
-{
-	const json_t *busy = NULL, *name;
-	size_t i;
-
-	json_array_foreach (names, i, name) {
-		const json_t *package = member_named(survey, "packages", json_string_value(name));
-
-		if (package_has_copy(package, NULL, "blocked") || has_ended_revoked(package))
-			return NULL;
-		if (!busy && !member_is_true(package, "settled"))
-			busy = package;
-	}
-	return busy;
-}
-
-static json_t *survey_await(struct admin *admin, mono_t deadline)
-{
-	mono_t until = mono_add_ms(clock_now(), OUTAGE_MS);
-
-	for (;;) {
-		json_t *survey = packages_survey(admin->status, NULL, &admin->err);
-
-		if (member_is_true(survey, "quorate"))
-			return survey;
-		if (survey)
-			ADMIN_FAIL(admin, RC_STATE, "see holdfast status",
-				   "the outcome is not known: this node has lost its quorum");
-		json_decref(survey);
-		if (mono_reached(clock_now(), until) || mono_reached(clock_now(), deadline))
-			return NULL;
-		clock_sleep_until(mono_add_ms(clock_now(), LOOK_MOST_MS));
-	}
-}
-
-/* Of all copies of these packages that have begun to run since `before`. */
-static long long restarts_count(const json_t *survey, const json_t *names, const json_t *before)
-{
-	const json_t *name, *node, *it;
-	long long count = 0;
-	size_t i, n, r;
-
-	json_array_foreach (names, i, name) {
-		const char *package = json_string_value(name);
-
-		json_array_foreach (
-			json_object_get(member_named(survey, "packages", package), "on"), n, node) {
-			if (is_up(member_named(before, "packages", package),
-				  json_string_value(node)))
-				continue;
-			json_auto_t *here = package_here(package, json_string_value(node),
-							 &(struct err){});
-
-			json_array_foreach (json_object_get(here, "resources"), r, it) {
-				count += member_number(it, "restarts");
-			}
-		}
-	}
-	return count;
-}
-
-/* The survey in which they are settled; NULL with admin->err. */
-static json_t *settled_await(struct admin *admin, const json_t *names, const json_t *before)
-{
-	mono_t deadline = admin_deadline(admin), tell_at = mono_add_ms(clock_now(), TELL_EVERY_MS);
-	mono_t calm_at = MONO_NEVER;
-	json_t *last = json_incref((json_t *)before);
-	char why[300], told[sizeof why] = "";
-	int lingers_left = change_given.lingers ? LINGERS_MOST : 0;
-	long long restarts = 0;
-
-	for (int pause_ms = LOOK_FIRST_MS;;
-	     pause_ms += pause_ms < LOOK_MOST_MS ? pause_ms / 4 : 0) {
-		json_t *now = survey_await(admin, deadline);
-		const json_t *busy = busy_find(now, names);
-
-		/* It may have moved between two looks. */
-		if (change_tell(admin, names, last ?: now, now)) {
-			calm_at = MONO_NEVER;
-			lingers_left = change_given.lingers ? LINGERS_MOST : 0;
-			restarts = 0;
-		}
-		json_decref(last);
-		last = now;
-		calm_at = busy ? MONO_NEVER
-			       : mono_min(calm_at,
-					  mono_add_ms(clock_now(),
-						      change_given.lingers ? LINGER_MS : 0));
-		/* One that is being restarted may yet use up its restarts. */
-		if (now && lingers_left && mono_reached(clock_now(), calm_at)) {
-			const long long former = restarts;
-
-			lingers_left--;
-			restarts = restarts_count(now, names, before);
-			if (restarts != former)
-				calm_at = mono_add_ms(clock_now(), LINGER_MS);
-		}
-		if (!busy && (!now || mono_reached(clock_now(), mono_min(calm_at, deadline))))
-			return now;
-		if (busy && mono_reached(clock_now(), deadline)) {
-			ADMIN_FAIL(admin, RC_TIMEOUT,
-				   "the cluster goes on with it; see holdfast package list",
-				   "waited in vain for package %s, which is %s",
-				   member_text(busy, "name"), member_text(busy, "state"));
-			json_decref(now);
-			return NULL;
-		}
-		if (busy && mono_reached(clock_now(), tell_at)) {
-			package_reason(busy, 0, why, sizeof why);
-			if (why[0] && strcmp(why, told) != 0)
-				admin_say(admin, "waiting", "  waiting for %s (%s)%s%s",
-					  member_text(busy, "name"), why,
-					  told[0] ? "" : "; see holdfast package log -f ",
-					  told[0] ? "" : member_text(busy, "name"));
-			memcpy(told, why, sizeof told);
-			tell_at = mono_add_ms(clock_now(), TELL_EVERY_MS);
-		}
-		clock_sleep_until(mono_add_ms(clock_now(), pause_ms));
-	}
-}
-
 /* The goal is that of the first `count`. The others have only been drawn into the change. */
 static int outcomes_await(struct admin *admin, const json_t *names, size_t count,
 			  const json_t *before, enum change_goal goal)
 {
-	json_t *now = settled_await(admin, names, before);
+	json_auto_t *first = change_settle(admin, names, before, change_given.lingers);
 	struct err last = { 0 };
+	json_t *now;
 
+	for (size_t i = 0; first && i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+
+		outcome_explain(admin, member_named(first, "packages", name),
+				member_named(before, "packages", name),
+				i < count ? goal : GOAL_NO_FAULT);
+	}
+	/* Those queries may have taken seconds, and the verdict is about the state at the end. */
+	now = first ? change_settle(admin, names, first, false) : nullptr;
 	if (!now)
 		return admin->err.rc;
 	/* The last line is about a package that the admin has named. */
@@ -744,24 +572,24 @@ int change_delete(struct admin *admin, const char *name)
 /* Until each keeper has confirmed the maintenance. */
 static int keepers_await(struct admin *admin, const char *name)
 {
-	const mono_t deadline = admin_deadline(admin);
+	struct admin_wait wait = admin_wait_begin(admin);
 
 	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_FIRST_MS))) {
-		json_t *survey = survey_await(admin, deadline);
+		json_auto_t *survey = change_survey(admin, &wait);
 		const char *node = package_flagged_node(member_named(survey, "packages", name),
 							"untold");
-		int rc = survey ? 0 : admin->err.rc;
 
-		if (node &&
-		    (member_has(survey, "absent", node) || mono_reached(clock_now(), deadline)))
-			rc = ADMIN_FAIL(admin, RC_STATE,
-					"see that packaged runs there, and ask again",
-					"package %s: its keeper on %s has not heard of the "
-					"maintenance, and may restart it",
-					name, node);
-		json_decref(survey);
-		if (rc || !node)
-			return rc;
+		if (!node)
+			return survey ? 0 : admin->err.rc;
+		if (member_has(survey, "absent", node) ||
+		    admin_wait_check(admin, &wait, "",
+				     "the keeper of %s on %s to confirm the maintenance", name,
+				     node))
+			return ADMIN_FAIL(admin, RC_STATE,
+					  "see that packaged runs there, and ask again",
+					  "package %s: its keeper on %s has not heard of the "
+					  "maintenance, and may restart it",
+					  name, node);
 	}
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cli/package/batches.h"
+#include "cli/cluster/admin_wait.h"
 #include "cli/package/claims.h"
 #include "cli/package/differences.h"
 #include "cli/package/parameters.h"
@@ -399,9 +400,9 @@ static int node_validate(struct admin *admin, unsigned node)
 
 int files_await_packaged(struct admin *admin)
 {
-	const mono_t deadline = mono_min(admin_deadline(admin),
-					 mono_add_ms(clock_now(), RETURN_MS));
+	struct admin_wait wait = admin_wait_begin(admin);
 
+	wait.deadline = mono_min(wait.deadline, mono_add_ms(wait.began, RETURN_MS));
 	if (admin_look(admin))
 		return admin->err.rc;
 	if (!member_is_true(admin->status, "quorate"))
@@ -418,7 +419,8 @@ int files_await_packaged(struct admin *admin)
 			return rc;
 		if (is_back)
 			left &= ~node_bit(n);
-		else if (mono_reached(clock_now(), deadline))
+		else if (admin_wait_check(admin, &wait, rc ? admin->err.text : "it has no quorum",
+					  "packaged on %s", admin->names[n]))
 			return ADMIN_FAIL(admin, RC_UNREACHABLE, "there: systemctl start packaged",
 					  "packaged on %s %s", admin->names[n],
 					  rc ? "does not answer" : "has no quorum");

@@ -2,6 +2,7 @@
  *
  * package_attach.c - `holdfast package attach`: let such nodes join again, and check what has run there meanwhile.
  */
+#include "cli/cluster/admin_wait.h"
 #include "cli/cluster/setup.h"
 #include "cli/package/cmd_package.h"
 #include "host/clock.h"
@@ -52,23 +53,23 @@ static int unseen_check(struct admin *admin, nodes_t nodes)
 
 static int nodes_attach(struct admin *admin, nodes_t nodes, json_t *seen)
 {
-	mono_t deadline;
+	struct admin_wait wait;
 	nodes_t done;
 
 	is_attached(admin, nodes, seen);
 	if (admin_ask_all(admin, nodes, "run", &done) || admin_await_members(admin, nodes) ||
 	    admin_look(admin))
 		return admin->err.rc;
-	deadline = mono_min(admin_deadline(admin), mono_add_ms(clock_now(), BEGIN_MS));
+	wait = admin_wait_begin(admin);
+	wait.deadline = mono_min(wait.deadline, mono_add_ms(wait.began, BEGIN_MS));
 	while (admin_ask_all(admin, nodes, "package-attach", &done) ||
 	       !is_attached(admin, nodes, seen)) {
-		if (unseen_check(admin, nodes))
+		if (unseen_check(admin, nodes) ||
+		    admin_wait_check(admin, &wait,
+				     "a package that was started by hand needs holdfast package "
+				     "give-back",
+				     "%s to attach", ADMIN_NAMES(admin, nodes)))
 			return admin->err.rc;
-		if (mono_reached(clock_now(), deadline))
-			return ADMIN_FAIL(admin, RC_TIMEOUT,
-					  "see holdfast status; what runs by hand needs give-back",
-					  "waited in vain for %s to attach",
-					  ADMIN_NAMES(admin, nodes));
 		clock_sleep_until(mono_add_ms(clock_now(), 100));
 	}
 	return 0;
@@ -84,6 +85,8 @@ static int attach(struct admin *admin)
 	    admin_choose_args(admin, node_bit(admin->self), &nodes))
 		return admin->err.rc;
 	if (cm_given.is_preview) {
+		if (admin_preview_all(admin, nodes, "run") || unseen_check(admin, nodes))
+			return admin->err.rc;
 		admin_say(admin, "preview", "Would start %s, and attach what runs there.",
 			  ADMIN_NAMES(admin, nodes));
 		packages_foretell(admin, "join", nodes);

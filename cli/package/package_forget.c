@@ -42,10 +42,10 @@ static int word_take(struct admin *admin, unsigned node, int is_unseen)
 	const char *name = admin->names[node];
 	int rc;
 
-	if (!cm_given.is_preview &&
-	    (draft_fetch(admin, &applied, NULL) ||
-	     (is_unseen ? absent_vouch_reboot(admin, name) ?: new_copy_check(admin, node)
-			: absent_vouch(admin, node))))
+	if (draft_fetch(admin, &applied, NULL) ||
+	    (!cm_given.is_preview &&
+	     (is_unseen ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node))) ||
+	    (is_unseen && new_copy_check(admin, node)))
 		return admin->err.rc;
 	rc = word_give(admin, name, epoch, 1);
 	if (rc != RC_BUSY || cm_given.is_preview)

@@ -13,7 +13,8 @@ static int stops;
 
 const struct option_row package_give_back_options[] = {
 	{ "stop", 0, NULL,
-	  "stop it instead, also if it is detached; or vouch for its end. This needs no cluster",
+	  "stop the package instead, even if it is detached, or confirm that it has stopped; needs "
+	  "no cluster",
 	  .flag = &stops },
 	{ .rows = change_options },
 	{ 0 },

@@ -121,7 +121,8 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 
 	if (left) {
 		snprintf(text, size,
-			 "may have left something on %s; clear it away, then: cmmodpkg -e -n %s %s",
+			 "may have left something on %s after an unclean stop (processes, mounts, "
+			 "addresses); clean up, then: cmmodpkg -e -n %s %s",
 			 left, left, member_text(package, "name"));
 		return text;
 	}
@@ -131,8 +132,9 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 	}
 	if (unseen) {
 		snprintf(text, size,
-			 "%s has come back without it; see holdfast package forget %s %s", unseen,
-			 member_text(package, "name"), unseen);
+			 "ran outside the cluster before %s rebooted; to confirm its end: holdfast "
+			 "package forget %s %s",
+			 unseen, member_text(package, "name"), unseen);
 		return text;
 	}
 	if (member_text(package, "by_hand")[0]) {
@@ -140,11 +142,11 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 				      member_is(package, "status", "unknown");
 
 		snprintf(text, size, "%s by hand on %s; see holdfast package give-back%s%s",
-			 is_ending ? "has failed or halts" : "runs",
+			 is_ending ? "has failed or is stopping, and was started" : "runs",
 			 member_text(package, "by_hand"), is_ending ? " --stop" : "",
 			 !member_is_true(admin->status, "quorate") &&
 					 member_count(package, "on") > 1
-				 ? "; other nodes are as last seen"
+				 ? "; its state on other nodes may be out of date"
 				 : "");
 		return text;
 	}
@@ -159,7 +161,7 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		char causes[600];
 
 		package_reason(package, 1, causes, sizeof causes);
-		snprintf(text, size, "%s; mend that, then: holdfast package start %s", causes,
+		snprintf(text, size, "%s; fix that, then: holdfast package start %s", causes,
 			 member_text(package, "name"));
 		if (!member_is(package, "why", causes))
 			return text;
@@ -173,9 +175,9 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 	else if (member_is(package, "status", "up") &&
 		 package_has_copy(package, NULL, "detached") &&
 		 !member_is(package, "state", "detached"))
-		words = "a copy is detached";
+		words = "an instance is detached";
 	else if (member_is(package, "state", "detached"))
-		words = "as last seen; nobody watches it";
+		words = "last known state; the cluster does not monitor a detached package";
 	snprintf(text, size, "%s", words);
 	if (member_text(package, "down")[0])
 		remark_append(text, size, "its resource %s is down", member_text(package, "down"));
@@ -183,7 +185,8 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		remark_append(text, size, "its address %s has no link",
 			      member_text(package, "unlinked"));
 	if (member_is_true(package, "outdated"))
-		remark_append(text, size, "runs as an earlier file said, until its next start");
+		remark_append(text, size,
+			      "runs with its previous configuration until its next start");
 	failures_append(package, text, size);
 	return text;
 }

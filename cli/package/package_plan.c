@@ -2,9 +2,10 @@
  *
  * package_plan.c - `holdfast package plan`: what the cluster is about to do, or would do.
  */
+#include "cli/cm/halt.h"
 #include "cli/package/cmd_package.h"
 
-enum { VERBS = 4 };
+enum { LOSE, HALT, JOIN, PAUSE, VERBS };
 
 static const char *names[VERBS][CLUSTER_NODES_MAX];
 static unsigned counts[VERBS];
@@ -12,10 +13,10 @@ static unsigned counts[VERBS];
 #define NODES(verb) .list = names[verb], .count = &counts[verb], .most = CLUSTER_NODES_MAX
 
 const struct option_row package_plan_options[] = {
-	{ "lose", 0, "NODE", "if this node died", NODES(0) },
-	{ "halt", 0, "NODE", "if it were halted", NODES(1) },
-	{ "join", 0, "NODE", "if it came back", NODES(2) },
-	{ "pause", 0, "NODE", "if it were paused", NODES(3) },
+	{ "lose", 0, "NODE", "if this node died", NODES(LOSE) },
+	{ "halt", 0, "NODE", "if it were halted", NODES(HALT) },
+	{ "join", 0, "NODE", "if it came back", NODES(JOIN) },
+	{ "pause", 0, "NODE", "if it were paused", NODES(PAUSE) },
 	{ .rows = options_output },
 	{ 0 },
 };
@@ -45,7 +46,15 @@ static int plan(struct admin *admin)
 	for (unsigned v = 0; v < VERBS; v++)
 		if (admin_choose(admin, names[v], counts[v], 0, &nodes[v]))
 			return admin->err.rc;
+	if (halt_foresee(admin, nodes[HALT]))
+		return admin->err.rc;
 	answer = packages_survey(admin->status, NULL, &admin->err);
+	if (answer && nodes[PAUSE] && !nodes[JOIN] && !member_is_true(answer, "quorate")) {
+		json_decref(answer);
+		return ADMIN_FAIL(admin, RC_STATE, "see holdfast status",
+				  "%s cannot be paused: no node with quorum answers",
+				  ADMIN_NAMES(admin, nodes[PAUSE]));
+	}
 	fields = json_pack("{s:O*}", "on", json_object_get(answer, "asked"));
 	json_decref(answer);
 	for (unsigned v = 0; v < VERBS; v++)
@@ -54,7 +63,7 @@ static int plan(struct admin *admin)
 	answer = packages_pages("package-plan", fields, "steps", &admin->err);
 	if (!answer)
 		return admin->err.rc;
-	if (nodes[0])
+	if (nodes[LOSE])
 		quorum_warn(admin);
 	steps_tell(admin, answer);
 	json_decref(answer);

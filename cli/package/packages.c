@@ -6,6 +6,7 @@
 
 #include "base/forecast.h"
 #include "base/text.h"
+#include "cli/cluster/admin_wait.h"
 #include "cli/common/completion.h"
 #include "cluster/client/clusterd_client_io.h"
 
@@ -21,7 +22,7 @@ json_t *packages_pages(const char *op, json_t *fields, const char *list, struct 
 	do {
 		json_t *page = NULL;
 
-		rc = rpc_client_ask(&clusterd_daemon, op, json_copy(fields), ANSWER_MS, &page, err);
+		rc = admin_query(op, json_copy(fields), ANSWER_MS, &page, err);
 		next = json_object_get(page, "next");
 		json_object_set(fields, "from", next);
 		if (all)
@@ -326,7 +327,7 @@ const char *package_failure_words(const json_t *copy)
 		{ "resource", "a generic resource was not up" },
 		{ "disk", "a disk was out of reach" },
 		{ "address", "its address could not be added" },
-		{ "lock", "its lock could not be had" },
+		{ "lock", "it could not acquire its lock" },
 	};
 
 	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
@@ -428,7 +429,7 @@ static const char *back_wait(const struct admin *admin, const char *node, char *
 {
 	if (!member_has(admin->status, "members", node) || !member_has(admin->status, "lost", node))
 		return NULL;
-	snprintf(text, size, "%s is back, and waits until the end of its former boot is proven",
+	snprintf(text, size, "%s is back, and waits for proof that its previous boot has ended",
 		 node);
 	return text;
 }
@@ -495,11 +496,11 @@ static void fence_tell(struct admin *admin, json_t *step)
 	} else {
 		output_line(&admin->out, STYLE_WARN,
 			    "Would wait for an operator, without limit: %s.", why);
-		output_line(
-			&admin->out, STYLE_FAINT,
-			"  (no fence device or watchdog proves its end; once it is off: holdfast "
-			"cluster confirm %s)",
-			node);
+		output_line(&admin->out, STYLE_FAINT,
+			    "  (no fence device or watchdog can prove that it is off; once it is "
+			    "off: holdfast "
+			    "cluster confirm %s)",
+			    node);
 		object_put_text(&admin->out, step, "means", "operator");
 	}
 }

@@ -6,6 +6,8 @@
  * A dead one gets no head start in the claim for the next view, and AUTO_START_TIMEOUT gives up no living one.
  * It also shows a node that has a lease in a rival view.
  */
+#include "cluster/channels/disk_channel_io.h"
+
 #include "cluster/channels/channels.h"
 #include "cluster/daemon/clusterd.h"
 #include "cluster/daemon/memory_io.h"
@@ -23,6 +25,7 @@ struct disk_peer {
 static struct {
 	struct rpc_link link;
 	int is_asking;
+	mono_t began_at;
 	nodes_t unheard; /* members with all other channels down */
 	struct disk_peer peers[VIEW_SLOTS];
 } channel;
@@ -79,6 +82,22 @@ static void peers_look(struct clusterd *daemon, mono_t now)
 	daemon->node.on_disk = seen;
 }
 
+/* clusterd restarts for each new configuration, and then has never heard a peer that died just
+ * before. lockd notices a write up to M / 2 late, so only a later one shows that the peer lives. */
+nodes_t disk_channel_writers(const struct clusterd *daemon)
+{
+	const mono_t start = mono_add_ms(channel.began_at, daemon->conf->member_ms / 2);
+	nodes_t writers = 0;
+
+	FOR_EACH_NODE (n, daemon->node.on_disk & ~daemon->node.stalled) {
+		const struct disk_peer *peer = &channel.peers[n];
+
+		if (mono_before(peer->heard_at.ns ? peer->heard_at : start, peer->changed_at))
+			writers |= node_bit(n);
+	}
+	return writers;
+}
+
 static int is_rival(const struct clusterd *daemon, unsigned node, const json_t *told)
 {
 	const nodes_t members = (nodes_t)member_number(told, "members");
@@ -109,8 +128,8 @@ static void rival_note(struct clusterd *daemon, unsigned node, uint64_t epoch, m
 	err_set(&err, RC_STATE,
 		"switch one side off, confirm that, and find out whether the lock disk was put "
 		"back",
-		"%s runs in a cluster without this node, so time proves nothing of it, and no lock "
-		"is taken",
+		"%s runs in a cluster without this node, so a timeout cannot prove that it has "
+		"stopped, and no lock is taken",
 		clusterd_name(daemon, node));
 	clusterd_alarm(daemon, "diverged", &err);
 }
@@ -220,6 +239,7 @@ static void status_add(struct clusterd *daemon, json_t *status)
 
 static int begin(struct clusterd *daemon, struct err *)
 {
+	channel.began_at = clock_now();
 	channel.link = (struct rpc_link){ .loop = &daemon->loop, .daemon = &lockd_daemon };
 	return 0;
 }

@@ -54,7 +54,7 @@ int log_put(struct clusterd *daemon, uint32_t key, const void *value, size_t byt
 int log_failed(int rc, struct err *err)
 {
 	if (rc == RC_TIMEOUT)
-		return err_set(err, rc, "look whether it has happened",
+		return err_set(err, rc, "it may still take effect; see holdfast status",
 			       "the coordinator has changed before the log had it");
 	if (rc == RC_STATE)
 		return err_set(err, rc, "see holdfast status",

@@ -81,14 +81,16 @@ static void run_run(struct clusterd *daemon, struct rpc_call *call)
 
 	if (halting || daemon->is_ending || (is_idle && !daemon->memory->is_halted)) {
 		busy(call, &err);
-	} else if (daemon->memory->is_halted) {
+	} else if (!daemon->memory->is_halted) {
+		idle_check(daemon, &err);
+	} else if (!member_is_true(call->request, "preview")) {
 		daemon->memory->is_idle = is_idle;
-		command_tell(daemon, call, is_idle ? "starts, only for its log," : "starts",
+		command_tell(daemon, call,
+			     is_idle ? "starts, only to read the log and not to run packages,"
+				     : "starts",
 			     node_bit(daemon->self));
 		daemon->memory->is_halted = 0;
 		node_settle(daemon);
-	} else {
-		idle_check(daemon, &err);
 	}
 	clusterd_call_end(&call, NULL, &err);
 }
@@ -101,6 +103,10 @@ static void halt_run(struct clusterd *daemon, struct rpc_call *call)
 	if ((halting && busy(call, &err)) ||
 	    rpc_call_number(call, "wait_ms", 0, 0, UINT32_MAX, &wait_ms, &err)) {
 		rpc_call_fail(call, &err);
+		return;
+	}
+	if (member_is_true(call->request, "preview")) {
+		rpc_call_ok(call, nullptr);
 		return;
 	}
 	if (!daemon->memory->is_halted)
@@ -215,7 +221,7 @@ static void decree_run(struct clusterd *daemon, struct rpc_call *call)
 	}
 	if (request.declared_off)
 		command_tell(daemon, call,
-			     "asks to go on, after a power cut or on his word, without",
+			     "asks to continue without these fenced or confirmed-off nodes:",
 			     request.declared_off);
 	else if (request.kind == VIEW_OVERRIDE)
 		command_tell(daemon, call, "asks to go on without quorum on",
@@ -297,7 +303,7 @@ static void confirm_run(struct clusterd *daemon, struct rpc_call *call)
 			"%s: is not lost in that view, or the view has changed",
 			clusterd_name(daemon, node));
 	if (!err.rc)
-		command_tell(daemon, call, "vouches for the end of", node_bit(node));
+		command_tell(daemon, call, "confirms the stop of", node_bit(node));
 	clusterd_call_end(&call, NULL, &err);
 }
 
@@ -319,8 +325,13 @@ static void pause_run(struct clusterd *daemon, struct rpc_call *call)
 	if (node && !json_is_boolean(json_object_get(call->request, "paused")))
 		err_set(&err, RC_CONFIG, NULL, "request: needs true or false as \"paused\"");
 	if (err.rc || idle_check(daemon, &err) ||
-	    ((pausing.call || pausing.is_put) && busy(call, &err))) {
+	    ((pausing.call || pausing.is_put) && busy(call, &err)) ||
+	    (!clusterd_coordinates(daemon) && log_failed(RC_STATE, &err))) {
 		rpc_call_fail(call, &err);
+		return;
+	}
+	if (member_is_true(call->request, "preview")) {
+		rpc_call_ok(call, nullptr);
 		return;
 	}
 	pausing.key = KEY_PAUSED + node;

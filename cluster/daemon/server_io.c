@@ -153,10 +153,14 @@ static int flags_check(json_t *request, struct err *err)
 /* Any other op would be carried out. */
 static int preview_check(const struct rpc_call *call, struct err *err)
 {
-	if (!json_is_true(json_object_get(call->request, "preview")) ||
-	    strcmp(call->op, "apply") == 0 || strncmp(call->op, "package", 7) == 0 ||
-	    strncmp(call->op, "value", 5) == 0)
+	/* The names of the ops that have a preview begin so. */
+	static const char *const stems[] = { "apply", "package", "value", "run", "halt", "pause" };
+
+	if (!json_is_true(json_object_get(call->request, "preview")))
 		return 0;
+	for (size_t i = 0; i < sizeof stems / sizeof *stems; i++)
+		if (strncmp(call->op, stems[i], strlen(stems[i])) == 0)
+			return 0;
 	return err_set(err, RC_UNSUPPORTED, "see docs/internals/clusterd-protocol.md",
 		       "request: \"%s\" has no preview", call->op);
 }

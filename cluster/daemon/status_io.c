@@ -3,8 +3,10 @@
  * status_io.c - the op "status", and the words for nodes and channels; see clusterd.h.
  */
 #include <inttypes.h>
+#include <sys/statvfs.h>
 
 #include "base/timing_cluster.h"
+#include "cluster/channels/disk_channel_io.h"
 #include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/node_io.h"
 #include "cluster/daemon/proof_io.h"
@@ -229,6 +231,20 @@ static int has_lost_stores(const struct clusterd *daemon)
 	return !view_is_quorum(view, kept, view_arbiters(&view->settings));
 }
 
+/* True if this node is still a member, and could form a view without the silent nodes. Then it
+ * needs no override. */
+static bool may_go_on(const struct clusterd *daemon, nodes_t silent)
+{
+	const struct view *view = daemon->view;
+	unsigned arbiters = 0;
+
+	for (unsigned a = 0; a < daemon->arbiters_count; a++)
+		arbiters += daemon->arbiters[a].health != ARBITER_BAD &&
+			    view_has_arbiter(&view->settings, daemon->arbiters[a].identity);
+	return daemon->memory->member_since &&
+	       view_is_quorum(view, view->replicas & ~silent, arbiters);
+}
+
 /* Why is there no quorum? Returns the nodes that are waited for. */
 static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 {
@@ -251,7 +267,7 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 		return awaited | lenders;
 	if (daemon->node.views.is_quorate)
 		err_set(why, RC_STATE, "see holdfast watchdog status",
-			"the watchdog of %s does not take its lease", name);
+			"%s cannot renew its watchdog", name);
 	else if (!view->epoch)
 		err_set(why, RC_STATE,
 			"start the other nodes, or let them join; cmruncl forms a new cluster",
@@ -266,11 +282,16 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 			"compare keys and versions; if that node is off: holdfast cluster override",
 			"%s waits for %s, and cannot read the packets that come from there", name,
 			clusterd_list(daemon, awaited & daemon->node.garbled, &list));
-	else if (awaited & silent & daemon->node.on_disk)
+	else if (awaited & silent & disk_channel_writers(daemon))
 		err_set(why, RC_STATE,
-			"if it is halted, run cmrunnode there; else mend the network between them",
+			"if it is halted, run cmrunnode there; else fix the network between them",
 			"%s waits for %s, which writes to the lock disk and does not answer", name,
-			clusterd_list(daemon, awaited & silent & daemon->node.on_disk, &list));
+			clusterd_list(daemon, awaited & silent & disk_channel_writers(daemon),
+				      &list));
+	else if (awaited & silent && (awaited & daemon->node.on_disk || may_go_on(daemon, silent)))
+		err_set(why, RC_STATE, "check whether that machine is still up",
+			"%s waits for %s, which does not answer and may have died", name,
+			clusterd_list(daemon, awaited & silent, &list));
 	else if (awaited)
 		err_set(why, RC_STATE,
 			"start or reconnect them; if they are off: holdfast cluster override",
@@ -283,13 +304,28 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 			"ones");
 	else if (nodes_have(view->lost, daemon->self))
 		err_set(why, RC_STATE, "see holdfast status on the coordinator",
-			"%s was lost, and joins when the end of what it ran is proven", name);
+			"%s was lost, and can rejoin only after it has been fenced", name);
 	else if (node_cannot_save())
-		err_set(why, RC_STATE, "make room in its state folder",
+		err_set(why, RC_STATE, "free space in /var/lib/holdfast",
 			"%s cannot save the log, and joins only when it has", name);
 	else
 		err_set(why, RC_STATE, NULL, "%s waits for a view that admits it", name);
 	return awaited | lenders;
+}
+
+/* Why this node cannot save the log; nullptr: nothing is known against it. A save writes a whole
+ * new file. A file system without a limit reports a total of 0. */
+static json_t *unsaved_json(const struct clusterd *daemon)
+{
+	char directory[PATH_MAX];
+	struct statvfs room;
+
+	if (statvfs(cluster_file_path(directory, ""), &room) == 0 &&
+	    ((room.f_blocks && room.f_bfree * room.f_frsize <= daemon->node.log.log.bytes) ||
+	     (room.f_files && !room.f_ffree)))
+		return json_sprintf("the file system of %s is full", directory);
+	return node_cannot_save() ? json_sprintf("%s cannot be written, and may be full", directory)
+				  : nullptr;
 }
 
 static json_t *timing_json(const struct cluster_conf *conf)
@@ -342,8 +378,9 @@ json_t *clusterd_status(struct clusterd *daemon)
 	clusterd_view_check(daemon, &outdated);
 	packet_strangers_check(daemon, &stranger);
 	json_object_update_new(status,
-			       json_pack("{s:o*, s:o*}", "outdated", clusterd_why(&outdated),
-					 "stranger", clusterd_why(&stranger)));
+			       json_pack("{s:o*, s:o*, s:o*}", "outdated", clusterd_why(&outdated),
+					 "stranger", clusterd_why(&stranger), "unsaved",
+					 unsaved_json(daemon)));
 	FOR_EACH_PART (part, status)
 		part->status(daemon, status);
 	return status;

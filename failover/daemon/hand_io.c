@@ -378,12 +378,12 @@ static const char *peer_words(unsigned n)
 	if (has_lasting_doubt(peer) && is_silent(peer))
 		snprintf(text, sizeof text,
 			 "%s may have started a package by hand, and no longer answers; start its "
-			 "clusterd, or switch it off and say so: holdfast package forget %s",
+			 "clusterd, or switch it off and confirm that: holdfast package forget %s",
 			 node_name(n), node_name(n));
 	else if (is_back_without_it(peer))
 		snprintf(text, sizeof text,
 			 "an earlier boot of %s may have started a package by hand; if that has "
-			 "ended, say so: holdfast package forget %s",
+			 "ended, confirm it: holdfast package forget %s",
 			 node_name(n), node_name(n));
 	else if (peer->stranger[0] && peer->stranger_is_detached)
 		snprintf(text, sizeof text,
@@ -396,25 +396,30 @@ static const char *peer_words(unsigned n)
 			 "%s",
 			 peer->stranger, peer->stranger_runs ? "runs" : "was started", node_name(n),
 			 !peer->stranger_runs
-				 ? "vouch for its end there: holdfast package give-back --stop"
+				 ? "confirm there that it has ended: holdfast package give-back "
+				   "--stop"
 				 : "there: holdfast package give-back, if need be with --stop");
 	else if (peer->is_starting || peer->has_claim)
 		snprintf(text, sizeof text,
-			 "somebody starts a package by hand on %s; let that break-glass finish, or "
+			 "somebody is starting a package by hand on %s; let that break-glass "
+			 "finish, or "
 			 "end it",
 			 node_name(n));
 	else if (keepers_are_unknown(peer->err.rc))
 		snprintf(text, sizeof text,
-			 "%s cannot tell what runs there by hand (%s); mend that", node_name(n),
-			 why);
+			 "%s cannot list the packages that were started there by hand (%s); fix "
+			 "that",
+			 node_name(n), why);
 	else if (packaged.modes[n] == TABLE_ABSENT)
 		snprintf(text, sizeof text,
-			 "%s has no packaged, and does not tell what runs there by hand (%s); "
+			 "%s has no packaged, and does not list the packages started there by hand "
+			 "(%s); "
 			 "start packaged there, or see that nothing runs there and halt that node",
 			 node_name(n), why);
 	else
 		snprintf(text, sizeof text,
-			 "%s does not tell what runs there by hand (%s); see holdfast status",
+			 "%s does not list the packages started there by hand (%s); see holdfast "
+			 "status",
 			 node_name(n), why);
 	return text;
 }

@@ -81,7 +81,8 @@ static json_t *copy_make(unsigned p, unsigned n, int is_listed)
 	const struct copy *copy = &packaged.world.states[p].copies[n];
 	const uint32_t threshold = MIN(packaged.world.packages[p]->threshold, COPY_BARRED);
 
-	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, "
+			 "s:o*}",
 			 "name", node_name(n), "up", packaged.incarnations[n] != 0, "state",
 			 copy_state_word(copy_state_of(p, n)), "switching",
 			 is_listed && !copy->is_disabled && copy->failures < threshold, "failures",
@@ -92,7 +93,8 @@ static json_t *copy_make(unsigned p, unsigned n, int is_listed)
 			 copy->has_leftovers ? json_true() : NULL, "revoked",
 			 copy->is_revoked ? json_true() : NULL, "untold",
 			 copy->is_untold && copy->state != COPY_DETACHED ? json_true() : NULL,
-			 "unlisted", is_listed ? NULL : json_true());
+			 "unlisted", is_listed ? NULL : json_true(), "halted",
+			 copy->is_halted ? json_true() : NULL);
 }
 
 static json_t *copies_make(unsigned p, unsigned *listed)
@@ -133,8 +135,8 @@ static const char *wait_tell(const struct plan *plan, unsigned p, char *why, siz
 		return NULL;
 	waits = step->is_ready ? turn_wait() : plan_say(&packaged.world, p, step->waits, text);
 	if (!waits && turn_waiting() >> (step->node - 1) & 1)
-		waits = "that node asks what runs by hand, or checks its disks and subnets; see "
-			"holdfast status there";
+		waits = "that node is still checking its disks, its subnets, and whether a package "
+			"was started by hand; see holdfast status there";
 	if (waits)
 		snprintf(why, size, "its start on %s waits: %s", node_name(step->node), waits);
 	return !step->is_ready && packaged.world.nodes[step->waits.node].state == NODE_LOST

@@ -3,6 +3,7 @@
  * spare_io.c - keeps each package's file as packages/NAME.conf in the state folder, for a start without the cluster.
  * Beside it NAME.left has the nodes on which the package may have left something, if there are any.
  * NAME.detached has those on which it is detached, and .any.detached those that the log doubts.
+ * When NAME.conf goes, so do NAME.log and NAME.log.1; on a node that was down, when it returns.
  * The records of starts by hand go once the log has those copies.
  * While one of these two marks waits for the disk, KEEPER_UNSAVED says so. That outlasts a restart of packaged (S1).
  * Once the disk has refused one, KEEPER_UNSAVED_MODE says so too. That outlasts a reboot.
@@ -25,12 +26,14 @@ enum { RETRY_MS = 60000 };
 
 static struct {
 	int is_outdated;
+	bool was_made; /* `owed`, at least once */
 	mono_t again_at;
 	uv_work_t work;
 	json_t *texts; /* by file name; the worker's while it is not NULL */
 	char folder[PATH_MAX];
 	json_t *owed; /* the newest texts, until the worker takes them; also after it has failed */
 	int drops_records;
+	bool drops_logs;
 	long claims;	  /* keepers_claims() when that was decided */
 	int lacks_a_mark; /* after the last work */
 	int error;
@@ -53,6 +56,22 @@ static int is_spare(const char *file)
 		spares.claims == keepers_claims());
 }
 
+/* Call it before `file` is removed, so that a crash in between leaves no log behind for ever. */
+static void logs_remove(int folder, const char *file)
+{
+	static const char *const endings[] = { ".log", ".log.1" };
+	const char *ending = strrchr(file, '.');
+	char log[NAME_MAX + 8];
+
+	if (!spares.drops_logs || strcmp(ending, ".conf") != 0)
+		return;
+	for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
+		snprintf(log, sizeof log, "%.*s%s", (int)(ending - file), file, endings[i]);
+		if (unlinkat(folder, log, 0) && errno != ENOENT)
+			spares.error = errno;
+	}
+}
+
 static void others_remove(void)
 {
 	DIR *folder = opendir(spares.folder);
@@ -67,6 +86,7 @@ static void others_remove(void)
 		if (!is_spare(entry->d_name) || json_object_get(spares.texts, entry->d_name))
 			continue;
 		has_removed = 1;
+		logs_remove(dirfd(folder), entry->d_name);
 		if (unlinkat(dirfd(folder), entry->d_name, 0) && errno != ENOENT)
 			spares.error = errno;
 	}
@@ -180,6 +200,7 @@ static void owed_make(void)
 	char name[PACKAGE_NAME_BYTES + 8];
 
 	spares.is_outdated = 0;
+	spares.was_made = true;
 	spares.again_at = (mono_t){ 0 };
 	json_decref(spares.owed);
 	spares.owed = json_object();
@@ -196,13 +217,15 @@ static void owed_make(void)
 
 void spares_settle(void)
 {
-	/* A halted clusterd may show an empty log. */
-	if (spares.is_outdated && packaged.world.is_quorate)
+	/* A halted clusterd may show an empty log. The last package may be gone before we start. */
+	if ((spares.is_outdated || (!spares.was_made && packaged.version > 0)) &&
+	    packaged.world.is_quorate)
 		owed_make();
 	if (!spares.owed || spares.texts || !is_due(spares.again_at))
 		return;
 	spares.claims = keepers_claims();
 	spares.drops_records = packaged.world.is_quorate && hands_are_logged();
+	spares.drops_logs = !log_has_unreadable(); /* such a package has no name here, but exists */
 	spares.texts = spares.owed;
 	spares.owed = NULL;
 	cluster_file_path(spares.folder, "packages");

@@ -116,7 +116,8 @@ static void refusal_note(const struct err *err)
 	if (refusals.is_told || mono_diff_ms(refusals.since, clock_now()) < REFUSED_MS)
 		return;
 	refusals.is_told = 1;
-	packaged_tell(DAEMON_FAULT, json_object(), "%s cannot tell the log of its packages: %s",
+	packaged_tell(DAEMON_FAULT, json_object(),
+		      "%s cannot write the state of its packages to the cluster's log: %s",
 		      node_name(packaged.self), err->text);
 }
 
@@ -205,14 +206,14 @@ const char *turn_wait(void)
 	if (hands_wait() || !packaged.world.is_quorate)
 		return hands_wait();
 	if (!all_have_told())
-		return "a member has not told yet what runs there";
+		return "a member has not yet reported which packages run on it";
 	if (packaged.has_old_config)
-		return "this node has not taken the new cluster file yet";
+		return "this node has not loaded the new cluster configuration yet";
 	if (turn.may_start)
 		return NULL;
-	return packaged.has_newcomers
-		       ? "more nodes are joining"
-		       : "the other nodes are asked whether they run a package by hand";
+	return packaged.has_newcomers ? "more nodes are joining"
+				      : "the other nodes have not yet confirmed that no package "
+					"was started by hand";
 }
 
 /* Has it guarded disks, or a package that it needs on this node, however indirectly? */
@@ -473,8 +474,7 @@ static int request_has_landed(void)
 	if (requests->op->committed || !mirror_has_receipt(RECEIPT_FIRST, requests->receipt))
 		return 0;
 	if (!mirror_has_receipt(RECEIPT_LAST, requests->receipt)) {
-		err_set(&change.err, RC_TIMEOUT,
-			"see holdfast status, and look whether it has happened",
+		err_set(&change.err, RC_TIMEOUT, "it may still take effect; see holdfast status",
 			"the log has taken only a part of the change");
 		mirror_receipt_out(&change.out, RECEIPT_FIRST, requests->receipt);
 		write_begin(FOR_REQUEST); /* step 4 */
@@ -566,8 +566,7 @@ static void requests_expire(void)
 	requests_defer(is_out || machine_is_ending() || !packaged.world.is_quorate);
 	while (requests && (is_out || machine_is_ending() || is_due(requests->deadline))) {
 		if (requests->answer)
-			err_set(&err, RC_TIMEOUT,
-				"see holdfast status, and look whether it has happened",
+			err_set(&err, RC_TIMEOUT, "it may still take effect; see holdfast status",
 				"the log has not taken the change in time");
 		else
 			err_set(&err, RC_STATE, "ask on another node, or see holdfast status",

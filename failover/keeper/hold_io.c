@@ -229,7 +229,7 @@ static void lockd_ask(const char *wish)
 	json_object_set_new(fields, "guards", json_integer(storage_guards(hold.keeper)));
 	json_object_set_new(fields, "runs", json_boolean(hold.mark >= MARK_DETACHED));
 	if (!hold.is_put_off)
-		err_set(&hold.why, RC_BUSY, NULL, "lock %s: lockd has been asked",
+		err_set(&hold.why, RC_BUSY, NULL, "lock %s: waiting for an answer from lockd",
 			hold.keeper->package->name);
 	hold.is_put_off = 0;
 	if (rpc_client_post(hold.link, "keep", fields, &id, &hold.why) ||
@@ -300,7 +300,7 @@ static void progress_take(const json_t *line)
 	else if (member_is(line, "progress", "ejecting") ||
 		 member_is(line, "progress", "reserving"))
 		err_set(&hold.why, RC_BUSY, "see holdfast lock status",
-			"lock %s: its disks are being taken", name);
+			"lock %s: waiting for lockd to reserve the disks", name);
 	else if (!member_is(line, "progress", "lease"))
 		err_set(&hold.why, RC_BUSY, "see holdfast status", "lock %s: %s", name,
 			text[0]				      ? text
@@ -407,7 +407,7 @@ static void tool_begin(const char *deed)
 
 	hold.asked = deed;
 	if (strcmp(deed, "free") != 0 || devices_are_free())
-		err_set(&hold.why, RC_BUSY, NULL, "lockd is still to %s the disks", deed);
+		err_set(&hold.why, RC_BUSY, NULL, "waiting for lockd to %s the disks", deed);
 	if (!storage_guards(hold.keeper)) {
 		tool_ended(1);
 		return;
@@ -443,7 +443,7 @@ static void hand_take(void)
 {
 	if (storage_guards(hold.keeper) &&
 	    (hold.keeper->is_successor || hold.keeper->order.wanted == COPY_HALTED)) {
-		err_set(&hold.why, RC_STATE, "break the glass again",
+		err_set(&hold.why, RC_STATE, "run holdfast package break-glass again",
 			"its start by hand has ended before it had the disks");
 		end_as(HOLD_LOST);
 		return;
@@ -513,7 +513,8 @@ static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err
 			return err_set(err, RC_INTERNAL, "check the limit of open files",
 				       "no timer");
 	}
-	err_set(&hold.why, RC_BUSY, NULL, "lock %s: is being asked for", keeper->package->name);
+	err_set(&hold.why, RC_BUSY, NULL, "lock %s: is being requested from lockd",
+		keeper->package->name);
 	try_in(0);
 	return 0;
 }
@@ -524,7 +525,7 @@ int hold_begin(const struct keeper *keeper, struct err *err)
 {
 	if (storage_guards(keeper) && keeper->package->type != PACKAGE_FAILOVER)
 		return err_set(err, RC_CONFIG, "remove its GUARDED_DISK",
-			       "package %s: has many copies, and only one could write",
+			       "package %s: has several instances, and only one could write",
 			       keeper->package->name);
 	if (group_recall_allow(keeper->group))
 		keeper_say("its control group cannot be marked, so a stop of lockd would kill it");

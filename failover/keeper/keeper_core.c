@@ -105,7 +105,7 @@ void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES])
 			keep_word(text, "%s: %s", KEEP_NAME(core, i),
 				  keep_kind(core, i) == RESOURCE_UNIT
 					  ? "waits for systemd"
-					  : "its check fails, and cannot reach packaged");
+					  : "its monitor fails because it cannot reach packaged");
 }
 
 /* ---- calls ---- */
@@ -368,7 +368,7 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 	/* S11: the daemon may go on with that request, and finish it after the stop has looked. */
 	if (call == CALL_START && (outcome == OUTCOME_FAILED || outcome == OUTCOME_VANISHED) &&
 	    keep_asks_a_daemon(core, item))
-		keep_start_left(core, item, it->is_cancelled ? "it was cut short" : text);
+		keep_start_left(core, item, it->is_cancelled ? "it was interrupted" : text);
 	it->call = CALL_NONE;
 	if (call == CALL_DRAIN && !it->is_cancelled)
 		keep_halt_prolong(core, -mono_left_ms(core->now, it->until));
@@ -503,7 +503,7 @@ static void lock_lost(struct keeper_core *core, const char *text)
 		if (core->items[i].call == CALL_KILL && kind_is_script(keep_kind(core, i)))
 			core->items[i].until = mono_min(core->items[i].until,
 							script_kill_deadline(core, i));
-	keep_word(why, "its lock %s: %s", is_touched ? "is lost" : "cannot be had", text);
+	keep_word(why, "its lock %s: %s", is_touched ? "is lost" : "cannot be acquired", text);
 	keep_roughen(core);
 	keep_fail(core, 0, is_touched ? FAILURE_SERVICE : FAILURE_LOCK, why);
 	/* lockd waits for this stop, and packaged may be away. */

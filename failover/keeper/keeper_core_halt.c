@@ -39,7 +39,7 @@ void keep_start_left(struct keeper_core *core, unsigned item, const char *how)
 {
 	char why[KEEP_TEXT_BYTES];
 
-	keep_word(why, "%s: its daemon may yet finish its start, which has failed: %s",
+	keep_word(why, "%s: its start has failed, but its daemon may still come up: %s",
 		  KEEP_NAME(core, item), how);
 	halt_failed(core, 0, why);
 	core->run.has_leftovers = 1;
@@ -285,7 +285,7 @@ static void lock_await(struct keeper_core *core)
 			core->run.is_left |= core->items[i].is_touched;
 		return;
 	}
-	keep_word(core->doing, "gives up its lock%s%s", *core->lock_why ? ": " : "",
+	keep_word(core->doing, "releases its lock%s%s", *core->lock_why ? ": " : "",
 		  core->lock_why);
 	if (core->asked == ACT_RELEASE)
 		diskless_hurry(core, 0, &core->asked_until);

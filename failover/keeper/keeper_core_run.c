@@ -175,11 +175,11 @@ static int is_proven(struct keeper_core *core, unsigned item)
 	const unsigned lacks = (needs | leftovers_need(core)) & ~core->order.proven;
 
 	if (lacks && !*core->doing)
-		keep_word(core->doing, "%s waits for proof that the former node %s",
+		keep_word(core->doing, "%s waits for proof that the previous node %s",
 			  KEEP_NAME(core, item),
 			  lacks & PROVEN_PROCESSES   ? "runs nothing any more"
 			  : lacks & PROVEN_ADDRESSES ? "has lost its addresses"
-						     : "can write no more");
+						     : "can no longer write");
 	return !lacks;
 }
 
@@ -510,7 +510,7 @@ static void old_order_look(struct keeper_core *core)
 			continue;
 		keep_word(why,
 			  "%s: is not promoted after maintenance, a detach or a restart, and "
-			  "another copy may be",
+			  "another instance may be promoted",
 			  KEEP_NAME(core, i));
 		keep_fail(core, 0, FAILURE_SERVICE, why);
 	}

@@ -357,3 +357,10 @@ WARNING: never fenced for real: node[1-40]; "* ]]
 	[[ $output == "node1  off, proven"* ]]
 	[[ $stderr == *"the history was not written: "* ]]
 }
+
+@test "a dry run refuses a real test of this machine, as the test does" {
+	printf 'NODE_NAME %s\n  FENCE_LEVEL 1 pdu:8\n' "$(uname -n)" >>holdfast.conf
+	run -2 holdfast fence test --for-real --dry-run "$(uname -n)"
+	[[ $output == *'is this machine'* ]]
+	holdfast fence test --for-real --dry-run node1
+}

@@ -131,7 +131,7 @@ packages() {
 	packages '{name: "db", state: "lost", on: [], auto_run: true, nodes: [{name: "a"}]}'
 	answer status "$(jq '.lost = ["a"]' a.status)"
 	run -0 holdfast package list
-	[[ $output == *'a is back, and waits until the end of its former boot is proven' ]]
+	[[ $output == *'a is back, and waits for proof that its previous boot has ended' ]]
 	packages '{name: "db", status: "unknown", state: "lost", on: [], awaits: "a"}'
 	run -0 holdfast package list
 	[[ $output == *'a is back, and waits'* ]]
@@ -316,6 +316,7 @@ packages() {
 
 @test "so does a halt, if that node is to take a lock" {
 	answer package-plan '{steps: [{action: "start", node: "b", package: "db"}]}'
+	answer halt '{}'
 	mv b.status ready
 	jq '.arbiters = [{kind: "disk", state: "down", why: "lockd has no slot on its disks (watching)"}]' ready >b.status
 	[[ $(cmhaltnode -f -t 2>&1) != *'waiting up to'* ]]
@@ -355,4 +356,127 @@ packages() {
 		nodes: [{name: "a", up: true, state: "running"}, {name: "b", up: true, state: "promoted"}]}'
 	cmviewcl | grep -E ' promoted +enabled +a,b\(promoted\)$'
 	cmviewcl -f line | grep 'owner=a,b$'
+}
+
+# change FILE FILTER
+change() { jq "$2" "$1" >changed && mv changed "$1"; }
+
+# was_sent OP: for real, not as a preview
+was_sent() { jq -se --arg op "$1" 'any(.op == $op and .preview != true)' requests; }
+
+@test "no command reports a package as running on a node that does not answer" {
+	packages '{name: "db", status: "starting", on: ["b"], nodes: [{name: "b", up: true, state: "running"}]}'
+	for op in package-{start,move,probe}; do answer "$op" '{}'; done
+	rm b.status
+	run -1 cmrunpkg -n b --timeout 1 db
+	[[ $output == *'b to confirm that package db runs there'*'was accepted'* ]]
+
+	holdfast package move --json db b >said 3>&- &
+	eventually grep 'waiting.*b to confirm' said
+	change a.packages '.packages[0] += {on: ["a"], nodes: [{name: "a", up: true, state: "running"}]}'
+	status=0
+	wait $! || status=$?
+	[ "$status" = 1 ]
+	jq -se '.[-1] | .on == ["a"] and .ok == false' said
+}
+
+@test "a node that answers no query counts as alive while its heartbeats arrive" {
+	packages '{name: "db", on: ["b"], nodes: [{name: "b", up: true, state: "running"}]}'
+	for op in package-{move,probe}; do answer "$op" '{}'; done
+	rm b.status
+	change a.status '.timing.member_ms = 50 | .nodes[1].channels = [{name: "lan1", state: "up"}]'
+	cmmovepkg -n b --timeout 60 db
+}
+
+@test "a change and its preview are refused if no node can save the log" {
+	for op in package-{stop,set} pause; do answer "$op" '{}'; done
+	change a.status '.unsaved = "no room on a"'
+	cmhaltpkg -t db
+	change b.status '.unsaved = "no room on b"'
+	for preview in '' --preview; do
+		for command in 'holdfast package stop db' 'holdfast package maintain db' 'cmmodnode -p b'; do
+			# shellcheck disable=SC2086 # a command and its arguments
+			run -1 $command $preview
+			[[ $output == *'nothing was changed'*'no room on a'*'no room on b'* ]]
+		done
+	done
+	for op in package-{stop,set} pause; do run ! was_sent "$op"; done
+}
+
+@test "a request without an answer: what it waits for, and that it may still take effect" {
+	touch a.package-stop.mute
+	change b.status '.unsaved = "no room on b"'
+	run -1 holdfast package stop --timeout 1 db
+	[[ $output == *'no room on b'*'stop package db was sent, and may still take effect'* ]]
+
+	env --default-signal=INT holdfast package stop --timeout 600 db 2>said 3>&- &
+	eventually grep 'waiting for .*stop package db (up to [0-9]* s).*no room on b' said
+	kill -INT $!
+	status=0
+	wait $! || status=$?
+	[ "$status" = 130 ]
+	grep 'interrupted.*stop package db was sent, and may still take effect' said
+
+	# The last disk fills up after the request has gone out.
+	jq '.unsaved = "no room on a"' a.status >a.status.next
+	run -1 holdfast package stop db
+	[[ $output == *'no room on a'*'may still take effect'* ]]
+}
+
+@test "an interrupted command says that the cluster goes on with its request" {
+	packages '{name: "db", state: "halting", settled: false}'
+	answer package-stop '{}'
+	cmhaltpkg db 2>said 3>&- &
+	eventually grep 'waiting for package db, which is halting' said
+	kill $!
+	wait $! || true
+	grep 'interrupted.*stop package db was accepted' said
+}
+
+@test "cmrunnode does not report a node that has died while another was awaited" {
+	answer run '{}'
+	jq '.state = "joining"' b.status >joining
+	mv b.status member
+	mv joining b.status
+	cmrunnode a b --timeout 60 >said 2>&1 3>&- &
+	eventually grep 'waiting for b to become a member' said
+	change a.status '.quorate = false'
+	eventually grep 'waiting for a to become a member' said
+	mv member b.status
+	change a.status '.quorate = true'
+	wait $!
+}
+
+@test "the previews of commands for nodes are refused by the daemon, like the commands" {
+	for op in run halt pause; do answer "$op" '{ok: false, cause: "privilege", error: "not for this role"}'; done
+	for command in cmrunnode 'cmhaltnode -f' 'cmhaltcl -f' 'cmmodnode -p' 'holdfast package attach'; do
+		# shellcheck disable=SC2086 # a command and its arguments
+		run -1 $command --preview
+		[[ $output == *'not for this role'* ]]
+	done
+	for op in run halt pause; do run ! was_sent "$op"; done
+}
+
+@test "cmruncl -t -n refuses to leave out a node that runs" {
+	answer status "$(jq '.state = "joining" | .quorate = false' a.status)"
+	answer run '{}'
+	run -1 cmruncl -t -n a
+	[[ $output == *'b is not off'* ]]
+}
+
+@test "cmapplyconf -t refuses packages without quorum" {
+	answer status "$(jq '.state = "joining" | .quorate = false' a.status)"
+	answer package-validate '{}'
+	echo 'package_name new' >new.conf
+	run -1 cmapplyconf -t -P new.conf
+	[[ $output == *'no quorum'* ]]
+}
+
+@test "plan refuses a halt or a pause that the cluster would refuse" {
+	answer package-plan '{}'
+	holdfast package plan --halt b --pause a
+	change b.status '.spared = true'
+	run -1 holdfast package plan --halt b
+	answer packages '{quorate: false}'
+	run -1 holdfast package plan --pause b
 }

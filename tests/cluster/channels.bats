@@ -134,7 +134,7 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 	for lan in 1 2; do on b ip route add "10.13.$lan.1" via "10.13.$lan.99" table 9; done
 	on b ip rule add ipproto tcp dport 290 table 9
 	on b sh -c "kill $(on b pgrep -nf '^[a-z/]*sleep 1079$')"
-	logged b 'cannot tell the log'
+	logged b 'cannot write the state of its packages'
 	run on a holdfast status
 	[[ $output == *'cannot write to the log'* ]]
 }

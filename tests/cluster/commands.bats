@@ -80,7 +80,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	nodes stop a lockd
 	on b holdfast cluster join 10.13.1.1 --timeout 120 <<<"$token" 3>&- &
 	local joiner=$!
-	eventually grep 'Waiting for the first view' invited
+	eventually grep 'waiting for the first view' invited
 	nodes start a lockd
 	invited
 	wait "$joiner"
@@ -477,7 +477,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	nodes ask b run
 	await a '.members == ["c"] and all(.nodes[2].channels[]; .state == "down")'
 	on a holdfast cluster override c --yes --timeout 120 </dev/null
-	logged b 'asks to go on'
+	logged b 'asks to continue without'
 	members a b
 }
 
@@ -709,4 +709,17 @@ override_begin() {
 	} | typed_into a 'cmruncl -n a -n b --timeout 120'
 	grep 'c is not off: its clusterd answers' said
 	nodes powered c
+}
+
+@test "cmapplyconf blames no network for a standby that dies while MEMBER_TIMEOUT is raised" {
+	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 2s'
+	sed 's/^MEMBER_TIMEOUT.*/MEMBER_TIMEOUT 6s/' "$NODES/cluster.conf" | install -m 600 /dev/stdin new.conf
+	# b cannot replace its file, so the command is still waiting whenever b dies.
+	on b mount --bind /var/lib/holdfast/cluster.conf /var/lib/holdfast/cluster.conf
+	on a cmapplyconf -f --timeout 90 -C "$PWD/new.conf" &>said 3>&- &
+	logged a 'has the new configuration'
+	nodes power off b
+	wait $!
+	grep 'in force on a\.' said
+	run ! grep -E 'network|cluster override' said
 }

@@ -47,7 +47,7 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	run -1 on a clusterd --socket /run/holdfast/second.sock
 	[[ $output == *"another clusterd runs"* ]]
 	"$HOLDFAST_BUILD/tests/daemon_ask" "$NODES/a/run/clusterd.sock" 'raw:{"v":1,"id":1,"op":"run","preview":null}' | grep 'is no boolean'
-	"$HOLDFAST_BUILD/tests/daemon_ask" "$NODES/a/run/clusterd.sock" 'raw:{"v":1,"id":1,"op":"run","preview":true}' |
+	"$HOLDFAST_BUILD/tests/daemon_ask" "$NODES/a/run/clusterd.sock" 'raw:{"v":1,"id":1,"op":"create","preview":true}' |
 		jq -e '.error | test("has no preview")'
 
 	nodes signal TERM a clusterd

@@ -520,7 +520,7 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	exec {claim}>"$NODES/a/run/packages/.claim"
 	flock "$claim"
 	on b cmruncl -n b
-	eventually holds_up 'somebody starts a package by hand on a'
+	eventually holds_up 'somebody is starting a package by hand on a'
 	nodes stop a clusterd
 	eventually holds_up 'a may have started a package by hand, and no longer answers'
 	exec {claim}>&-
@@ -535,13 +535,13 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	exec {claim}>"$NODES/a/run/packages/.claim"
 	flock "$claim"
 	on b cmruncl -n b
-	eventually holds_up 'somebody starts a package by hand on a'
+	eventually holds_up 'somebody is starting a package by hand on a'
 	run ! on b holdfast package forget a <<<a
 	[[ $output == *'a is not off'* ]]
 	nodes power off a
 	nodes kill b packaged
 	nodes start b packaged
-	eventually holds_up 'switch it off and say so: holdfast package forget a'
+	eventually holds_up 'switch it off and confirm that: holdfast package forget a'
 	await b 'all(.nodes[].channels[]; .state == "down")'
 	run ! on b holdfast package forget a <<<b
 	db_says b '.on == []'
@@ -560,9 +560,9 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	exec {claim}>"$NODES/a/run/packages/.claim"
 	flock "$claim"
 	on b cmruncl -n b
-	eventually holds_up 'somebody starts a package by hand on a'
+	eventually holds_up 'somebody is starting a package by hand on a'
 	nodes stop a
-	eventually holds_up 'switch it off and say so'
+	eventually holds_up 'switch it off and confirm that'
 	await b 'all(.nodes[].channels[]; .state == "down")'
 	on b strace -o trace -e trace=write -P "$PWD/drains" -e inject=write:signal=STOP:when=1 \
 		holdfast package forget a <<<a >drains 2>said 3>&- &
@@ -647,7 +647,7 @@ a_cannot_tell() {
 
 @test "S1: a halted node that cannot tell what runs there holds up all starts" {
 	a_cannot_tell
-	logged b 'nothing starts on b: a cannot tell what runs there by hand'
+	logged b 'nothing starts on b: a cannot list the packages that were started there by hand'
 	run ! on b holdfast lock run --wait 60 db -- true
 	[[ $output == *'a cannot tell'* ]]
 	nodes stop a clusterd

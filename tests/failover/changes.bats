@@ -441,7 +441,7 @@ glass_ready() {
 	wait $glass || true
 	exec {on_a}>&- {on_b}>&-
 	on a cmruncl
-	grep 'somebody starts a package by hand' refusal
+	grep 'somebody is starting a package by hand' refusal
 	runs_on a db
 }
 
@@ -614,7 +614,7 @@ glass_unheard() {
 	eventually op b package-start 'name: "db", nodes: ["b"]'
 	eventually has_said 'nothing starts on b: package former runs by hand on a'
 	run on b holdfast status
-	[[ $output == *DEGRADED*'package former runs by hand'* ]]
+	[[ $output == *'held up'*'package former runs by hand'* ]]
 	started 'db a'
 	on a holdfast package give-back --stop former
 	runs_on b db

@@ -99,7 +99,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 @test "the row of a package that has failed on all nodes has the cause and the next step" {
 	run ! package add broken -- sh -c 'exit 7'
 	eventually is broken '.state == "failed"'
-	says 0 'on a, b: [^;]*exit status 7[^;]*; mend that, then: holdfast package start broken$' package list broken
+	says 0 'on a, b: [^;]*exit status 7[^;]*; fix that, then: holdfast package start broken$' package list broken
 	says 2 'there is no package b; that is a node' package start broken b
 	drop broken
 }
@@ -183,7 +183,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	is one '.outdated | not'
 	sed -i -e 's/sleep 3600/sleep 3599/' -e '/^service_restart\s/d' -e '/^service_cmd/a service_restart 77' one.conf
 	package add --replace "$PWD/one.conf"
-	says 0 'running +b +runs as an earlier file said' package list one
+	says 0 'running +b +runs with its previous configuration' package list one
 	says 0 'node:b.restart_limit=2' on a cmviewcl -v -f line -p one
 	says 1 'stop it first' package remove --yes one
 	says 1 'stop it first' package remove one </dev/null
@@ -601,5 +601,5 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	on b mount --bind "$PWD/hangs" "$HOLDFAST_BIN/holdfast-keeper"
 	run package move --preview --timeout 7 waits b
 	on b umount --lazy "$HOLDFAST_BIN/holdfast-keeper"
-	[[ $output == *'Waiting for b to validate package waits'*'waits was not checked on b'*'Would start waits on b'* ]]
+	[[ $output == *'waiting for b to validate package waits'*'waits was not checked on b'*'Would start waits on b'* ]]
 }

@@ -225,8 +225,8 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf
 	on a cmapplyconf -f -C "$PWD/next.conf"
 	db_add
-	noted 'could not restart for them yet|cannot be had'
-	run ! grep 'cannot be had' db.log
+	noted 'could not restart for them yet|cannot be acquired'
+	run ! grep 'cannot be acquired' db.log
 	on a umount -l "$HOLDFAST_BIN/lockd"
 	runs_on a
 }

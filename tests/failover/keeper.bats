@@ -25,7 +25,7 @@ teardown_file() { box_down; }
 
 @test "S5: an address waits until the former node has lost it" {
 	text 'ip_address 10.9.9.9' | ask start running proven=1
-	await 'starting * waits for proof that the former node has lost its addresses*'
+	await 'starting * waits for proof that the previous node has lost its addresses*'
 	halt
 }
 

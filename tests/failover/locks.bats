@@ -119,7 +119,7 @@ fast_add() {
 	on b cmhaltnode -f 3>&- &
 	eventually test -e saving
 	on a cmapplyconf -f --timeout 90 -C "$PWD/new.conf" &>said 3>&- &
-	eventually grep 'waiting for b' said
+	eventually grep 'waiting for b to put' said
 	touch go
 	wait $!
 	grep 'in force on a\.' said

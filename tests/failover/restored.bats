@@ -80,7 +80,7 @@ restored_after() {
 	eventually db_says c '.nodes[] | select(.name == "c") | .leftovers'
 	# Turns and requests alternate, so c has dealt with the report by then.
 	for _ in 1 2 3; do on c holdfast package stop db || true; done
-	eventually on a sh -c 'holdfast package why web | grep "vouch for its end"'
+	eventually on a sh -c 'holdfast package why web | grep "confirm there that it has ended"'
 	nodes ask c packages-by-hand | jq -e .checksums.db
 	run ! on a pgrep -xf '/bin/sleep 901'
 	on c sh -c 'echo c is clear | holdfast package give-back --stop db'

@@ -165,7 +165,7 @@ db_replace() { nodes ask "$1" package-apply "\"texts\":[$(jq -Rs . db.conf)]"; }
 	guest_add
 	must b package-apply '"texts":["package_name rival\nnode_name b\ndependency_name d\ndependency_condition db = down\ndependency_location all_nodes\n"]'
 	run -1 on b holdfast package stop -t 40 db
-	[[ $output == *'may still run on a'* && $output != *'waited in vain'* ]]
+	[[ $output == *'may still run on a'* && $output != *'gave up after'* ]]
 }
 
 @test "S11: a stop fails too if only a mount by hand keeps the disk" {

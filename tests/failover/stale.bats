@@ -63,7 +63,7 @@ b_is_current() { [ "$(nodes ask b packages | jq .quorate)" = true ]; }
 	await a '.replicas == ["a", "c"]'
 	# The daemons of a hang. Its agent runs on until the watchdog bites, in a minute.
 	nodes signal STOP a clusterd lockd packaged
-	eventually grep -s 'waits for proof that the former node runs nothing' db.log
+	eventually grep -s 'waits for proof that the previous node runs nothing' db.log
 	[ "$(grep -c starts story)" = 2 ]
 	unheard_begin c
 	unheard_end c

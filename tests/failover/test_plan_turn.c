@@ -227,7 +227,8 @@ static void leftovers_hold_a_rival_back(void **)
 	assert_int_equal(plan.steps_count, 0);
 	assert_string_equal(
 		plan_say(&world, 1, plan.why[1][B], text),
-		"db may have left something on a; clear it away, then: cmmodpkg -e -n a db");
+		"db may have left something on a after an unclean stop (processes, mounts, "
+		"addresses); clean up, then: cmmodpkg -e -n a db");
 	copy->has_leftovers = 0;
 	copy->is_revoked = fact->is_left = 1;
 	report(COPY_HALTED);
