@@ -19,7 +19,6 @@
 #include "base/path.h"
 #include "host/btrfs.h"
 #include "host/clock.h"
-#include "host/daemon.h"
 #include "host/file_users.h"
 
 #define OWN_TABLE "/proc/self/mountinfo"
@@ -186,15 +185,12 @@ bool mounted_find(const char *number, char *point, size_t size)
 	return is_found;
 }
 
-void mounted_thaw(int directory, const char *point)
+bool mounted_thaw(int directory)
 {
 	const int fd = openat(directory, ".", O_RDONLY | O_CLOEXEC);
+	const bool was_frozen = fd >= 0 && ioctl(fd, FITHAW, 0) == 0;
 
-	if (fd < 0)
-		return;
-	if (ioctl(fd, FITHAW, 0) == 0)
-		daemon_log(DAEMON_WARN,
-			   "%s: was frozen, and is thawed; discard a backup that was under way",
-			   point);
-	close(fd);
+	if (fd >= 0)
+		close(fd);
+	return was_frozen;
 }

@@ -47,9 +47,11 @@ bool mounted_find(const char *number, char *point, size_t size);
 /* True for a file system on this block device, or with this number. */
 bool mounted_is_of(const struct mounted *mounted, const char *number);
 
-/* Undo fsfreeze(8) on the file system of this directory, which may be open with O_PATH.
- * `point` is for the log. It waits if the disk hangs. */
-void mounted_thaw(int directory, const char *point);
+/* Undo fsfreeze(8) on the file system of this directory, which may be open with O_PATH. Returns
+ * true if it was frozen; the caller then logs MOUNTED_THAWED. It waits if the disk hangs. */
+bool mounted_thaw(int directory);
+
+#define MOUNTED_THAWED "was frozen, and is thawed; discard a backup that was under way"
 
 /* ---- any mount table ---- */
 

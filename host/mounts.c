@@ -364,7 +364,7 @@ static int unmount_here(const struct mounts *mounts, const struct mount *mount, 
 		return ESTALE;
 	/* Unmounted while frozen it would keep its device, and nobody would have a path to thaw it by. */
 	if (is_of_device(mounts, mount))
-		mounted_thaw(fd, mount->point);
+		mounted_thaw(fd);
 	if (is_of_device(mounts, mount))
 		btrfs_upkeep_cancel(fd, mount->point);
 	/* The descriptor would keep it busy. */

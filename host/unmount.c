@@ -423,7 +423,8 @@ static void file_system_wake(struct libmnt_fs *fs)
 
 	if (root < 0)
 		return;
-	mounted_thaw(root, mnt_fs_get_target(fs));
+	if (mounted_thaw(root))
+		daemon_log(DAEMON_WARN, "%s: " MOUNTED_THAWED, mnt_fs_get_target(fs));
 	btrfs_upkeep_cancel(root, mnt_fs_get_target(fs));
 	close(root);
 }

@@ -17,6 +17,7 @@
 #include "failover/client/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
+#include "failover/keeper/thaw_io.h"
 #include "host/clock.h"
 #include "host/confine.h"
 
@@ -296,7 +297,7 @@ static void daemons_wait_allow(const struct keeper_core *core, unsigned item)
 }
 
 /* A backup may soon thaw them itself. So a program waits for that during half of the time for its stop.
- * The user of one mount may hang on another, so an unmount that lasts thaws all. */
+ * The user of one mount may hang on another, so an unmount that lasts thaws all of the package's. */
 static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
 {
 	enum { KILLED_MS = 300, BUSY_MS = 1000 };
@@ -304,19 +305,16 @@ static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *c
 	const struct keep_item *it = &core->items[item];
 	const mono_t until = call_until(core, it);
 	const int is_mild = it->call == CALL_STOP || it->call == CALL_DRAIN;
-	/* A keeper does not know the bases of its bases. */
-	const int of_all = keeper->package->dependencies_count || !is_mild;
 
 	if (!is_mild && it->call != CALL_KILL && it->call != CALL_CLEAR)
 		return;
-	storage_thaw(keeper, resource);
+	thaw_resource(keeper, resource);
 	if (is_program(resource))
-		storage_thaw_from(
-			keeper, of_all,
-			mono_add_ms(core->now,
-				    is_mild ? mono_left_ms(core->now, until) / 2 : KILLED_MS));
+		thaw_package_from(
+			keeper, mono_add_ms(core->now, is_mild ? mono_left_ms(core->now, until) / 2
+							       : KILLED_MS));
 	else if (resource->kind == RESOURCE_FILE_SYSTEM)
-		storage_thaw_from(keeper, of_all, mono_add_ms(core->now, BUSY_MS));
+		thaw_package_from(keeper, mono_add_ms(core->now, BUSY_MS));
 }
 
 /* The tools of a start that was killed may go on, as fsck or a helper of mount. They must not run beside those of the next.

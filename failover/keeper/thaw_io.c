@@ -1,37 +1,47 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * thaw_io.c - thaws the file systems of a package that is to stop. Caller: call_io.c; see storage.h.
+ * thaw_io.c - thaws the file systems of a package; see thaw_io.h.
  *
- * No signal ends a process that writes to a frozen file system. And one that is unmounted frozen keeps its device, while
- * nobody has a path to thaw it by. Either would cost the node (S11).
+ * Each device has a child of its own, because a thaw waits while the disk hangs.
  */
-#include <glob.h>
-#include <stdlib.h>
+#include "failover/keeper/thaw_io.h"
+
+#include <signal.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "failover/keeper/keeper.h"
-#include "failover/keeper/storage.h"
 #include "failover/keeper/taken_io.h"
+#include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/mapping.h"
 #include "host/mounted.h"
 #include "host/process.h"
 #include "host/trust.h"
 
-enum { THAW_MS = 500, SUSPENDED_MS = 2000, AGAIN_MS = 20 };
+constexpr int THAW_MS = 500, SUSPENDED_MS = 2000, POLL_MS = 20;
 
-/* LVM suspends a volume for a moment, and resumes it itself. Returns 0 if it stays suspended. */
-static int suspension_end(const char *number)
+/* Returns false if the package has not mounted a device for this resource. */
+static bool mounted_device(const struct keeper *keeper, const struct resource *resource,
+			   char number[DEVICE_NUMBER_BYTES])
+{
+	struct taken taken = {};
+
+	if (!package_mount_point(resource) || !taken_read(keeper, resource, &taken))
+		return false;
+	snprintf(number, DEVICE_NUMBER_BYTES, "%s", taken.number);
+	return number[0] != '\0';
+}
+
+/* LVM suspends a volume for a moment, and resumes it itself. Returns false if it stays suspended. */
+static bool suspension_end(const char *number)
 {
 	const mono_t until = mono_add_ms(clock_now(), SUSPENDED_MS);
-	int is_resumed;
+	bool is_resumed;
 
 	while (mapping_is_suspended(number) && mono_before(clock_now(), until))
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+		clock_sleep_until(mono_add_ms(clock_now(), POLL_MS));
 	if (!mapping_is_suspended(number))
-		return 1;
+		return true;
 	is_resumed = mapping_resume(number);
 	keeper_say("device %s: %s", number,
 		   is_resumed ? "was suspended, and is resumed"
@@ -39,80 +49,59 @@ static int suspension_end(const char *number)
 	return is_resumed;
 }
 
-/* Not by the path in its mark, for a user may have renamed a folder on that. */
-static void device_thaw(const struct taken *taken)
+static void device_thaw(const char *number)
 {
 	char point[PATH_MAX];
 	struct err ignored;
-	int folder;
+	int directory;
 
-	if (!suspension_end(taken->number) ||
-	    !mounted_find(taken_number_shown(taken), point, sizeof point))
+	if (!suspension_end(number) || !mounted_find(number, point, sizeof point))
 		return;
-	folder = trust_folder_open(point, 0, NULL, &ignored);
-	if (folder < 0)
+	directory = trust_folder_open(point, 0, nullptr, &ignored);
+	if (directory < 0)
 		return;
-	mounted_thaw(folder, point);
-	close(folder);
+	if (mounted_thaw(directory))
+		keeper_say("%s: " MOUNTED_THAWED, point);
+	close(directory);
 }
 
-/* In a child, for the kernel waits there if the disk hangs. Returns the child if it has outlasted `wait_ms`, else 0. */
-static pid_t thaw_fork(const struct taken *taken, int wait_ms)
+/* Like fork(2), but the child ends with its parent. */
+static pid_t tied_fork(void)
 {
-	const pid_t pid = fork();
+	const pid_t parent = getpid(), child = fork();
 
-	if (pid < 0)
-		return 0;
-	if (pid == 0) {
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		device_thaw(taken);
+	if (child == 0 && (prctl(PR_SET_PDEATHSIG, SIGKILL) || getppid() != parent))
+		_exit(0);
+	return child;
+}
+
+void thaw_resource(const struct keeper *keeper, const struct resource *resource)
+{
+	char number[DEVICE_NUMBER_BYTES];
+	pid_t child;
+
+	if (!mounted_device(keeper, resource, number))
+		return;
+	child = tied_fork();
+	if (child == 0) {
+		device_thaw(number);
 		_exit(0);
 	}
-	process_ends_within(pid, wait_ms);
-	return waitpid(pid, NULL, WNOHANG) ? 0 : pid;
+	if (child > 0)
+		process_child_wait(child, mapping_is_suspended(number) ? SUSPENDED_MS + 2 * THAW_MS
+								       : THAW_MS);
 }
 
-void storage_thaw(const struct keeper *keeper, const struct resource *resource)
+void thaw_package_from(const struct keeper *keeper, mono_t from)
 {
-	struct taken taken = { 0 };
+	char number[DEVICE_NUMBER_BYTES];
 
-	if (taken_read(keeper, resource, &taken) && taken.number[0])
-		thaw_fork(&taken, mapping_is_suspended(taken.number) ? SUSPENDED_MS + 2 * THAW_MS
-								     : THAW_MS);
-}
-
-/* Each mark has one child at most. */
-static void marks_thaw(const glob_t *marks, pid_t *children)
-{
-	for (size_t i = 0; i < marks->gl_pathc; i++) {
-		struct taken taken = { 0 };
-
-		if ((!children[i] || waitpid(children[i], NULL, WNOHANG)) &&
-		    readlink(marks->gl_pathv[i], taken.text, sizeof taken.text - 1) > 0 &&
-		    taken_parse(&taken) && taken.number[0])
-			children[i] = thaw_fork(&taken, AGAIN_MS);
+	for (unsigned i = 0; i < keeper->package->resources_count && !mono_is_never(from); i++) {
+		if (!mounted_device(keeper, &keeper->package->resources[i], number) || tied_fork())
+			continue;
+		for (;; from = mono_add_ms(clock_now(), THAW_MS)) {
+			clock_sleep_until(from);
+			device_thaw(number);
+		}
 	}
-}
-
-void storage_thaw_from(const struct keeper *keeper, int of_all, mono_t from)
-{
-	const pid_t caller = getpid();
-	char pattern[PATH_MAX];
-	pid_t *children;
-	glob_t marks;
-
-	keeper_path(pattern, of_all ? "*" : keeper->package->name, "taken.[0-9]*");
-	if (mono_is_never(from) || glob(pattern, 0, NULL, &marks))
-		return;
-	if (fork()) {
-		globfree(&marks);
-		return;
-	}
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	children = calloc(marks.gl_pathc, sizeof *children);
-	for (; children && getppid() == caller; from = mono_add_ms(clock_now(), THAW_MS)) {
-		clock_sleep_until(from);
-		marks_thaw(&marks, children);
-	}
-	_exit(0);
 }

@@ -14,13 +14,13 @@ echo 0 >dev-$1/slot; echo 8192 >component_size; echo active >array_state; cd /""
 VOLUME = "dmsetup --noudevsync create data --table '0 8192 linear /dev/md0 0'"
 
 
-def machine(lab, data="/dev/sg1", files=None, memory_mib=320, **hardware):
+def machine(lab, data="/dev/sg1", files=None, memory_mib=320, programs=(), **hardware):
     """A guest in which both units run. Its first LUN is the lock disk, the second is for data."""
     files = {**service_manager.files(), **(files or {})}
     files["/etc/default/watchdogd"] = 'WATCHDOGD_OPTIONS="--timeout 10"\n'
     files["/etc/default/lockd"] = f'LOCKD_OPTIONS="--node 1 --disk /dev/sg0 --guard db={data} --expiry node --lease 20s"\n'
     node = lockd.Node(lab, "a", 1, [lab.lun(), lab.lun()], files=files, memory_mib=memory_mib,
-                      programs=["systemd", "systemctl", "dmsetup"], **hardware)
+                      programs=["systemd", "systemctl", "dmsetup", *programs], **hardware)
     a = node.guest
     a.run("mkdir -p /var/tmp /etc/holdfast; chmod 755 /; module dm_mod && module raid1 && module ext4")
     a.run("holdfast key new && holdfast disk init --name lab --nodes 2 --locks 4 /dev/sg0")
@@ -69,46 +69,40 @@ def paths(lab):
     lab.until(lambda: not target.registrations(), 60, "the key to go")
 
 
-@case("under systemd: a multipath device is the lock disk, and loses a path; loops and a FIFO keep a mount busy",
-      bound=400, guests=2)
+@case("under systemd: a multipath device is the lock disk, and loses a path", bound=400, guests=2)
 def lock_paths(lab):
     target = lio.Lio(lab, portals=2)
     a = machine(lab, **multipath.hardware(lab, target)).guest
     both = multipath.Paths(a, target)
     data = "/dev/" + a.run("ls /sys/class/scsi_generic/sg1/device/block").out
-    a.run(f"module fuse && systemctl stop lockd && holdfast disk init --name lab --nodes 2 --locks 4 {multipath.DEVICE} && "
+    a.run(f"systemctl stop lockd && holdfast disk init --name lab --nodes 2 --locks 4 {multipath.DEVICE} && "
           f"sed -i s,/dev/sg0,{multipath.DEVICE}, /etc/default/lockd && systemctl start lockd", within=120)
     both.fail(0)
-    command = a.start(f"exec holdfast lock run db -- sh -ec 'mke2fs {data}; mount -t ext4 {data} /mnt; mkdir /mnt/in; "
+    command = a.start(f"exec holdfast lock run db -- sh -ec 'mke2fs {data}; mount -t ext4 {data} /mnt; "
                       "echo mounted; exec sleep 1000'", name="command")
     command.wait_line("^mounted", within=90)
-    a.start("for n in 1 2 3; do while [ ! -e /tmp/end ]; do (cd /mnt/in && echo in >$n && exec sleep 1000); done & done "
-            "2>/dev/null; wait", name="loops")
-    a.start("mkfifo /mnt/fifo; exec cat /mnt/fifo", name="waiter")
-    a.run("until [ -e /mnt/in/3 ] && grep -qsE 'partner|fifo' /proc/*/wchan; do usleep 100000; done; rm /mnt/fifo", within=90)
     a.run(f"kill -KILL {command.pid}")
-    a.wait_mark("new users are kept out", within=90)
     lab.until(lambda: a.run("holdfast lock run db -- true", check=False).status == 0, 120, "the disk to be free")
-    a.run("touch /tmp/end")
 
 
-@case("under systemd: lockd seals a named volume, and what a sandbox has bound to a folder and to a file", bound=300)
-def seals(lab):
-    a = machine(lab).guest
+@case("under systemd: lockd thaws a mount, ends its writer and a sandbox that has bound it, and spares one with a copy",
+      bound=300)
+def frees(lab):
+    a = machine(lab, programs=["fsfreeze", "systemd-run"]).guest
     data = "/dev/" + a.run("ls /sys/class/scsi_generic/sg1/device/block").out
-    command = a.start(f"exec holdfast lock run db -- sh -ec 'mke2fs {data}; mount -t ext4 {data} /mnt; touch /mnt/one; "
+    command = a.start(f"exec holdfast lock run db -- sh -ec 'mke2fs {data}; mount -t ext4 {data} /mnt; "
                       "echo mounted; exec sleep 1000'", name="command")
     command.wait_line("^mounted", within=90)
-    a.run("mkdir -p /run/volume/_data /run/folder && touch /run/file && mount --bind /mnt /run/volume/_data")
-    sandbox = a.start("exec unshare -m sh -ec 'mount --bind /mnt /run/folder; mount --bind /mnt/one /run/file; echo bound; "
-                      "exec sleep 1000'", name="sandbox")
-    sandbox.wait_line("^bound", within=60)
+    a.run("mkdir /run/volume && systemd-run --unit copy -p ProtectSystem=strict -p Type=exec sleep 1000 && "
+          "systemd-run --unit volume -p BindPaths=/mnt:/run/volume -p Type=exec sleep 1000 && fsfreeze --freeze /mnt",
+          within=60)
+    writer = a.start("cd /mnt; echo writes; echo row >row; exec sleep 1000", name="writer")
+    writer.wait_line("^writes", within=60)
     a.run(f"kill -KILL {command.pid}")
+    a.wait_mark("was frozen, and is thawed", within=90)
     lab.until(lambda: a.run("holdfast lock run db -- true", check=False).status == 0, 120, "the disk to be free")
-    lab.check(sandbox.status is None, "the sandbox goes on")
-    for path in ("/run/volume/_data/row", f"/proc/{sandbox.pid}/root/run/folder/row", f"/proc/{sandbox.pid}/root/run/file"):
-        a.run(f"(echo row >{path}) 2>&1 | grep Read-only")
-    a.run("umount /run/volume/_data && ! grep holdfast-seal /proc/1/mounts /proc/$(pidof lockd)/mounts")
+    lab.until(lambda: writer.status is not None, 30, "the writer to end")
+    a.run("systemctl is-active copy && ! systemctl is-active volume")
 
 
 @case("under systemd: lockd stands still, and watchdogd resets the machine itself", bound=200)
