@@ -18,7 +18,9 @@
 #include "host/process.h"
 #include "host/trust.h"
 
-constexpr int THAW_MS = 500, SUSPENDED_MS = 2000, POLL_MS = 20;
+constexpr int THAW_MS = 500;
+constexpr int SUSPENDED_MS = 2000;
+constexpr int POLL_MS = 20;
 
 /* Returns false if the package has not mounted a device for this resource. */
 static bool mounted_device(const struct keeper *keeper, const struct resource *resource,
