@@ -27,7 +27,6 @@ struct turn_fact {
 	uint8_t is_revoked; /* its stop has given up the disks, which costs the node a reboot (S10) */
 	uint8_t is_left;    /* such a stop of this boot has left something */
 	uint8_t is_by_hand;
-	uint8_t is_of_later_boot; /* it has halted, which says nothing of the detached copy in the log */
 	uint8_t is_maintained; /* its keeper knows that */
 	uint8_t is_unleased;   /* some of it would outlast the lease */
 	uint8_t is_baseless;   /* a package that it needs has stopped first */

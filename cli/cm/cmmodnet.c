@@ -146,14 +146,12 @@ static int has_ended(const char *package, const struct keeper_order *order)
 	       (keeper_read(package, &report, NULL) == 0 && report.state == COPY_HALTED);
 }
 
-/* S5: the cluster must not adopt an address without a lifetime. So a start by hand is marked before the order can change.
- * RC_STATE: the package is not here. */
+/* RC_STATE: the package is not here. */
 static int order_read(const char *package, struct keeper_order *order, struct err *err)
 {
-	const int lock = keeper_folder_lock(package, KEEPER_LOCK_MS);
 	int rc = keeper_order_read(package, order);
 
-	if (rc != RC_STATE && (rc || lock < 0))
+	if (rc != RC_STATE && rc)
 		rc = err_set(err, RC_INTERNAL, "see holdfast package log",
 			     "package %s: its order cannot be read, so its former node may still "
 			     "have the address",
@@ -166,11 +164,6 @@ static int order_read(const char *package, struct keeper_order *order, struct er
 			     "give it back first, or put the address into a failover package",
 			     "package %s: runs by hand, and another copy may have the address",
 			     package);
-	else if (rc == 0 && order->is_by_hand && keeper_file_put(package, "lasting", ""))
-		rc = err_set(err, RC_INTERNAL, "make room in /run", "package %s: %s", package,
-			     strerror(errno));
-	if (lock >= 0)
-		close(lock);
 	return rc;
 }
 

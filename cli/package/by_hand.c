@@ -17,7 +17,6 @@
 #include "cluster/client/event.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/copy_text_io.h"
-#include "failover/client/trace_io.h"
 #include "host/clock.h"
 #include "host/file.h"
 #include "host/journal.h"
@@ -30,7 +29,7 @@ int by_hand_begin(struct admin *admin, struct cluster_file *applied)
 		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "name one package");
 	if (geteuid() != 0)
 		return ADMIN_FAIL(admin, RC_PRIVILEGE, "become root", "only root may do this");
-	return draft_fetch(admin, applied, NULL) ?: traces_restore(&admin->err);
+	return draft_fetch(admin, applied, NULL);
 }
 
 void by_hand_record(struct admin *admin, const char *verb, const char *more)
@@ -59,7 +58,7 @@ void by_hand_record(struct admin *admin, const char *verb, const char *more)
 	cli_warn(admin->cli, "this is recorded in the system's log alone: %s", err.text);
 }
 
-void by_hand_record_drop(struct admin *admin)
+static void record_drop(struct admin *admin)
 {
 	char path[PATH_MAX];
 
@@ -74,7 +73,7 @@ void by_hand_record_tidy(struct admin *admin)
 
 	if (keeper_read(admin->cli->args[0], &report, NULL) ||
 	    !(report.state || report.has_leftovers))
-		by_hand_record_drop(admin);
+		record_drop(admin);
 }
 
 int by_hand_start(struct admin *admin, const char *file, const struct cluster_conf *conf,

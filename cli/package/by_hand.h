@@ -24,9 +24,6 @@ int by_hand_start(struct admin *admin, const char *file, const struct cluster_co
 /* Remove that record, unless a keeper reports a copy or leftovers. One that stays costs the operator a word. */
 void by_hand_record_tidy(struct admin *admin);
 
-/* The same for a copy that the cluster has taken over. */
-void by_hand_record_drop(struct admin *admin);
-
 /* Ask for the operator's word that the leftovers on that node are cleared away. */
 int by_hand_is_cleared(const char *node);
 

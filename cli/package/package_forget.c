@@ -81,47 +81,39 @@ static int forget(struct admin *admin)
 	return word_take(admin, nodes_after(nodes, 0), is_unseen);
 }
 
-/* `doubt` is that of the preview. */
-static int doubt_vouch(struct admin *admin, unsigned node, json_t *doubt)
+static int doubt_vouch(struct admin *admin, unsigned node)
 {
 	static struct cluster_file applied;
-	const int has_rebooted = member_is_true(doubt, "rebooted");
-	const char *name = admin->cli->args[0];
+	const char *name = admin->names[node];
 
 	if (cm_given.is_preview) {
-		admin_say(admin, "preview", "Would ask for your word that %s %s.", name,
-			  has_rebooted ? "has rebooted" : "is off");
+		admin_say(admin, "preview", "Would ask you to confirm that %s is off.", name);
 		return 0;
 	}
-	if (draft_fetch(admin, &applied, NULL) ||
-	    (has_rebooted ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node)) ||
+	if (draft_fetch(admin, &applied, nullptr) || absent_vouch(admin, node) ||
 	    absent_drain(admin, &applied.conf, node_bit(admin->self)) ||
-	    (!has_rebooted && absent_off_check(admin, node)) ||
-	    admin_ask(admin, 0, "package-forget-node",
-		      json_pack("{s:s, s:O*}", "node", name, "doubt", doubt), NULL))
+	    absent_off_check(admin, node) ||
+	    admin_ask(admin, 0, "package-forget-node", json_pack("{s:s}", "node", name), nullptr))
 		return admin->err.rc;
-	admin_say(admin, "done",
-		  "Your word on %s is recorded. See what starts: holdfast package list", name);
+	admin_say(admin, "done", "Recorded that %s is off. See what starts: holdfast package list",
+		  name);
 	return 0;
 }
 
 /* Nobody knows which package that node may have started by hand. */
 static int doubt_forget(struct admin *admin)
 {
-	json_t *answer = NULL;
 	nodes_t nodes;
-	int rc;
 
 	if (admin_choose_args(admin, 0, &nodes)) {
 		snprintf(admin->err.next, sizeof admin->err.next,
 			 "name a node, or a package and a node");
 		return admin->err.rc;
 	}
-	rc = admin_ask(admin, 0, "package-forget-node",
-		       json_pack("{s:s, s:b}", "node", admin->cli->args[0], "preview", 1), &answer)
-		     ?: doubt_vouch(admin, nodes_after(nodes, 0), json_object_get(answer, "doubt"));
-	json_decref(answer);
-	return rc;
+	if (admin_ask(admin, 0, "package-forget-node",
+		      json_pack("{s:s, s:b}", "node", admin->cli->args[0], "preview", 1), nullptr))
+		return admin->err.rc;
+	return doubt_vouch(admin, nodes_after(nodes, 0));
 }
 
 int package_forget_run(struct cli *cli)

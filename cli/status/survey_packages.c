@@ -345,16 +345,6 @@ static void daemons_look(struct survey *survey, json_t *heres)
 				    "on NAMES: see df and df -i, and free some space",
 				    "it has no room for a package");
 		}
-		if (member_text(here, "sealed")[0]) {
-			survey_part(survey, "volume", node, "sealed", "%s",
-				    member_text(here, "sealed"));
-			survey_find(survey, SURVEY_DEGRADED,
-				    "a container that uses it there finds no data",
-				    "on NAMES: remove the containers that have it; if it stays, "
-				    "see \"Containers\" in the guide's disks.md",
-				    "a container volume is still covered by the empty mount that a "
-				    "package's stop put over it");
-		}
 		if (member_is_true(here, "unreadable")) {
 			survey_part(survey, "packaged", node, "outdated", "of another version");
 			survey_find(survey, SURVEY_DEGRADED,

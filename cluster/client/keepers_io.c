@@ -95,29 +95,14 @@ static int is_by_hand(const char *name)
 	return number_read(name, "order", "is_by_hand", 1) != 0;
 }
 
-/* NULL: the file cannot be read. Valid until the next call. */
-static const char *text_read(const char *name)
+/* -1: the file cannot be read. */
+static json_int_t text_sum(const char *name)
 {
 	static char text[1 << 16];
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof path, "%s/%s/text", keepers_folder(), name);
-	return file_read(path, text, sizeof text) < 0 ? NULL : text;
-}
-
-/* -1: the file cannot be read. */
-static json_int_t text_sum(const char *name)
-{
-	const char *text = text_read(name);
-
-	return text ? (json_int_t)crc32c(text, strlen(text)) : -1;
-}
-
-void keepers_text_add(json_t *answer, const char *name)
-{
-	/* Only a name that was found in the folder becomes a path. */
-	if (json_object_get(json_object_get(answer, "detached_checksums"), name))
-		json_object_set_new(answer, "texts", json_pack("{s:s*}", name, text_read(name)));
+	return file_read(path, text, sizeof text) < 0 ? -1 : (json_int_t)crc32c(text, strlen(text));
 }
 
 int keepers_lack(const char *name)
@@ -173,7 +158,7 @@ json_t *keepers_by_hand(struct err *err)
 	const int has_claim = is_claimed();
 	DIR *all = opendir(keepers_folder());
 	const struct dirent *entry;
-	json_t *names, *sums, *left, *here, *detached, *detached_sums;
+	json_t *names, *sums, *left, *here, *detached;
 
 	if (!all && errno != ENOENT) {
 		err_set(err, RC_INTERNAL, NULL, "%s: %s", keepers_folder(), strerror(errno));
@@ -184,7 +169,6 @@ json_t *keepers_by_hand(struct err *err)
 	left = json_array();
 	here = json_array();
 	detached = json_array();
-	detached_sums = json_object();
 	while (all && (entry = readdir(all))) {
 		json_int_t state;
 
@@ -197,13 +181,10 @@ json_t *keepers_by_hand(struct err *err)
 		if (!is_by_hand(entry->d_name)) {
 			if (state == KEEPERS_DETACHED || state < 0)
 				json_array_append_new(detached, json_string(entry->d_name));
-			if (state == KEEPERS_DETACHED)
-				json_object_set_new(detached_sums, entry->d_name,
-						    json_integer(text_sum(entry->d_name)));
 			continue;
 		}
 		/* Without a report nothing was started, or all is being forgotten. */
-		if (number_read(entry->d_name, "report", "state", 0) != 0)
+		if (state != 0)
 			json_array_append_new(names, json_string(entry->d_name));
 		else if (number_read(entry->d_name, "report", "has_leftovers", 0) != 0)
 			json_array_append_new(left, json_string(entry->d_name));
@@ -213,7 +194,7 @@ json_t *keepers_by_hand(struct err *err)
 	}
 	if (all)
 		closedir(all);
-	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "here", here, "detached", detached,
-			 "detached_checksums", detached_sums, "names", names, "checksums", sums,
-			 "leftovers", left, "claimed", has_claim);
+	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:b}", "here", here, "detached", detached,
+			 "names", names, "checksums", sums, "leftovers", left, "claimed",
+			 has_claim);
 }

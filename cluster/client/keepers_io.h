@@ -40,9 +40,6 @@ long keepers_claims(void);
 /* The answer to `packages-by-hand`; NULL with *err. */
 json_t *keepers_by_hand(struct err *err);
 
-/* Add to that answer the file of this copy, if it is detached. */
-void keepers_text_add(json_t *answer, const char *name);
-
 /* S1: does this failure of that op come from a node that can be reached? Then anything may run there. */
 static inline int keepers_are_unknown(int rc)
 {

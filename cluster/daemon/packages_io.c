@@ -178,7 +178,6 @@ static void by_hand_run(struct clusterd *daemon, struct rpc_call *call)
 
 	if (answer && records_add(answer, &err) == 0) {
 		json_object_set_new(answer, "boot", json_string(boot));
-		keepers_text_add(answer, member_text(call->request, "text_of"));
 		rpc_call_ok(call, answer);
 		return;
 	}
@@ -368,7 +367,6 @@ static const struct clusterd_op ops[] = {
 	{ "device-ids", pass, ROLE_ROOT, 0 },
 	{ "package-probe-text", pass, ROLE_ROOT, 0 },
 	{ "package-leftovers", pass, ROLE_ROOT, 0 },
-	{ "package-adopt", pass, ROLE_ROOT, 0 },
 	{ "packages-by-hand", by_hand_run, ROLE_ROOT, 0 },
 	{ "packages-allow", pass, ROLE_ROOT, 0 },
 	{ "package-tell", tell_run, ROLE_ROOT, 0 },

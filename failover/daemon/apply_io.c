@@ -209,7 +209,7 @@ static const char *misfit_of(const struct package *started, const struct package
 	return started->waits_for_all && !logged->waits_for_all ? "takeover_proof" : NULL;
 }
 
-const char *apply_text_misfit(const char *text, const struct package *logged)
+static const char *text_misfit(const char *text, const struct package *logged)
 {
 	static struct package started;
 	static struct cluster_conf then;
@@ -232,40 +232,10 @@ const char *apply_text_misfit(const char *text, const struct package *logged)
 const char *apply_misfit(const struct package *logged)
 {
 	char *text = keeper_text(logged->name);
-	const char *misfit = text ? apply_text_misfit(text, logged) : "a file that cannot be read";
+	const char *misfit = text ? text_misfit(text, logged) : "a file that cannot be read";
 
 	free(text);
 	return misfit;
-}
-
-int apply_adoption_check(struct change *change)
-{
-	static struct package started;
-	const struct package *logged = change->world.packages[change->p];
-	char *text = keeper_text(logged->name), next[sizeof change->err.next];
-	const int is_read = text &&
-			    package_read(&started, "", text, strlen(text), &change->err) == 0;
-	const char *misfit = is_read ? misfit_of(&started, logged) : NULL;
-
-	free(text);
-	snprintf(next, sizeof next, "holdfast package give-back --stop %s, and then start it",
-		 logged->name);
-	if (!is_read)
-		return err_set(&change->err, RC_STATE, next,
-			       "package %s: the file with which it was started cannot be read",
-			       logged->name);
-	if (misfit)
-		return err_set(&change->err, RC_STATE, next,
-			       "package %s: was started from an old file, and uses %s as the "
-			       "cluster's file does not",
-			       logged->name, misfit);
-	if (machine_local(logged->name)->order.lock_sum !=
-	    package_lock_sum(&started, packaged.world.conf))
-		return err_set(&change->err, RC_STATE, next,
-			       "package %s: was started with other guarded disks or another lock "
-			       "than it has now",
-			       logged->name);
-	return machine_lasting_check(logged->name, &change->err);
 }
 
 /* It changes when a package gets or loses the name of a device on some node, and with the guarded disks. */

@@ -444,125 +444,35 @@ static int forget(struct change *change)
 	return done(change, "confirms the stop of", " on ", node);
 }
 
-/* The word is that the node has been off for the drain. No view shows when a halted node has ended, so the client waits. */
+/* The operator confirms that a doubted node is off. The client has waited for the drain, because no
+ * view shows when a halted node has ended. */
 static int doubt_forget(struct change *change)
 {
 	const int node = look_nodes(change->request, "node", &change->err);
 	const unsigned n = (unsigned)__builtin_ffs(node);
-	json_t *doubt;
 
 	if (node < 0)
 		return node;
-	if (!packaged.doubts[n][0] || (packaged.incarnations[n] && !hands_doubt_has_rebooted(n)))
+	if (!packaged.is_doubted[n] || packaged.incarnations[n])
 		return err_set(&change->err, RC_STATE,
 			       "for a detached package, name that first; see holdfast package list",
-			       "node %s: is no silent or rebooted node that may have started a "
-			       "package by hand",
+			       "node %s: is no silent node that may have started a package by hand",
 			       first_of(node));
-	doubt = json_pack("{s:s, s:b}", "boot", packaged.doubts[n], "rebooted",
-			  hands_doubt_has_rebooted(n));
-	json_object_set_new(change->answer, "doubt", doubt);
-	/* The word is about what the operator was shown, however long he takes. */
-	if (!member_is_true(change->request, "preview") &&
-	    !json_equal(doubt, json_object_get(change->request, "doubt")))
-		return err_set(&change->err, RC_STATE, "see holdfast status, and try again",
-			       "node %s: has changed meanwhile, so your word is not taken",
-			       first_of(node));
-	mirror_doubt_out(&change->out, n, "");
+	mirror_doubt_out(&change->out, n, false);
 	snprintf(change->deed, sizeof change->deed, "vouches that nothing runs by hand on %s",
 		 first_of(node));
 	return 0;
 }
 
-/* S11: what another node may have left counts as a copy. The planner would stop this one for it. */
-static int leftovers_refuse(struct change *change, int others)
-{
-	const int left = mirror_leftovers(&change->world.states[change->p]) &
-			 ~(1 << (packaged.self - 1));
-	char next[sizeof change->err.next];
-
-	if (!left || (unsigned)__builtin_popcount((unsigned)(others | left)) <
-			     change->world.packages[change->p]->copies)
-		return 0;
-	snprintf(next, sizeof next, "clear it away, then: cmmodpkg -e -n %s %s", first_of(left),
-		 name_of(change));
-	return err_set(&change->err, RC_STATE, next,
-		       "package %s: may have left something on %s, so it still runs by hand",
-		       name_of(change), first_of(left));
-}
-
-/* The planner would stop it at once, and start it nowhere. */
-static int end_refuse(struct change *change)
-{
-	struct copy *copy = &change->world.states[change->p].copies[packaged.self];
-	const struct plan *plan;
-
-	copy->state = COPY_RUNNING;
-	plan = look_plan(&change->world);
-	copy->state = COPY_DETACHED;
-	return plan->targets[change->p]
-		       ? 0
-		       : refused(change, plan, "would be stopped, so it still runs by hand",
-				 1 << (packaged.self - 1));
-}
-
-static int adopt(struct change *change)
-{
-	struct package_state *state = &change->world.states[change->p];
-	const struct local *local = machine_local(name_of(change));
-	const int self = 1 << (packaged.self - 1),
-		  others = nodes_in(state, COPY_STARTING, COPY_DETACHED) & ~self;
-
-	if (!local->has_keeper || !local->order.is_by_hand || !local->report.state)
-		return err_set(&change->err, RC_STATE, "see holdfast package list",
-			       "package %s: does not run by hand on %s", name_of(change),
-			       first_of(self));
-	/* Its failure may be old, and must not reset the node now. */
-	if (local->order.wanted == COPY_HALTED ||
-	    (local->report.state >= COPY_FAILING && local->report.state <= COPY_BLOCKED))
-		return err_set(&change->err, RC_STATE,
-			       "end it with holdfast package give-back --stop, then start it",
-			       "package %s: %s by hand on %s", name_of(change),
-			       local->report.failure ? "has failed" : "is halting", first_of(self));
-	if ((unsigned)__builtin_popcount((unsigned)others) >=
-	    change->world.packages[change->p]->copies)
-		return err_set(&change->err, RC_STATE, "stop it here, now",
-			       "package %s: runs on %s too", name_of(change), first_of(others));
-	if (leftovers_refuse(change, others) || apply_adoption_check(change) ||
-	    machine_lock_check(change->world.packages[change->p], &change->err))
-		return change->err.rc;
-	if (change->world.nodes[packaged.self].state == NODE_LOST)
-		return err_set(&change->err, RC_BUSY, "see holdfast status, and try again",
-			       "node %s: the end of its former boot is not proven yet",
-			       first_of(self));
-	state->is_halted = 0;
-	state->last_node = (uint8_t)packaged.self;
-	/* S5: it stays detached until it rests on the lease. The write proves that the mirror is current. */
-	state->copies[packaged.self] = (struct copy){
-		.state = COPY_DETACHED, .is_disabled = state->copies[packaged.self].is_disabled
-	};
-	if (end_refuse(change))
-		return change->err.rc;
-	table_mode_out(&change->out, packaged.self, packaged.incarnations[packaged.self],
-		       packaged.modes[packaged.self]);
-	return done(change, "returns to the cluster", " on ", self);
-}
-
-static int adopted(struct change *change)
-{
-	return machine_adopt(machine_local(packaged.world.packages[change->p]->name), &change->err);
-}
-
 const struct change_op change_ops[] = {
-	{ "package-start", start, 1, NULL },
-	{ "package-stop", stop, 1, NULL },
-	{ "package-move", move, 1, NULL },
-	{ "package-set", set, 1, NULL },
-	{ "package-forget", forget, 1, NULL },
-	{ "package-forget-node", doubt_forget, 0, NULL },
-	{ "package-adopt", adopt, 1, adopted },
-	{ "package-apply", apply_work_out, 0, NULL },
-	{ "package-delete", delete_work_out, 1, NULL },
-	{ "value-set", value_work_out, 0, NULL },
+	{ "package-start", start, 1 },
+	{ "package-stop", stop, 1 },
+	{ "package-move", move, 1 },
+	{ "package-set", set, 1 },
+	{ "package-forget", forget, 1 },
+	{ "package-forget-node", doubt_forget, 0 },
+	{ "package-apply", apply_work_out, 0 },
+	{ "package-delete", delete_work_out, 1 },
+	{ "value-set", value_work_out, 0 },
 	{ 0 },
 };

@@ -223,7 +223,7 @@ void list_packages_run(struct rpc_call *call)
 	if (hands_wait())
 		json_object_set_new(answer, "held_up", json_string(hands_wait()));
 	FOR_EACH_NAMED_NODE (n)
-		if (packaged.doubts[n][0])
+		if (packaged.is_doubted[n])
 			json_object_set_new(answer, "doubt", json_string(hands_doubt(n)));
 	if (!packaged.world.is_quorate)
 		json_object_set_new(answer, "here", machine_names());
@@ -419,16 +419,6 @@ static json_t *full_find(void)
 	return keeper_lacks_room(cluster_file_path(state, "")) ? json_string(state) : NULL;
 }
 
-static json_t *sealed_find(void)
-{
-	char point[256], text[sizeof point];
-
-	if (!mounted_seal_find(point, sizeof point))
-		return NULL;
-	text_clean(text, sizeof text, point, strlen(point));
-	return json_string(text);
-}
-
 /* The answer has no pages, so it names only the first few. A halt script may halt services too. */
 void list_troubles_run(struct rpc_call *call)
 {
@@ -460,13 +450,13 @@ void list_troubles_run(struct rpc_call *call)
 	for (const struct local *local = machine_locals(); local; local = local->next)
 		if (machine_is_unkept(local) && json_array_size(unkept) < NAMED_MAX)
 			json_array_append_new(unkept, json_string(local->name));
-	rpc_call_ok(
-		call,
-		json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s*, s:o*, s:b, s:o*}",
-			  "outlasted", crashes_list(NAMED_MAX), "halted_services", halted,
-			  "unlinked", unlinked_make(NAMED_MAX), "restarts", restarts, "restarting",
-			  restarting, "unkept", unkept, "strays", strays_make(NAMED_MAX), "misfits",
-			  misfits_make(NAMED_MAX), "unmirrored", unmirrored_make(NAMED_MAX),
-			  "unwritten", turn_unwritten(), "full", full_find(), "unreadable",
-			  log_has_unreadable(), "sealed", sealed_find()));
+	rpc_call_ok(call,
+		    json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s*, s:o*, s:b}",
+			      "outlasted", crashes_list(NAMED_MAX), "halted_services", halted,
+			      "unlinked", unlinked_make(NAMED_MAX), "restarts", restarts,
+			      "restarting", restarting, "unkept", unkept, "strays",
+			      strays_make(NAMED_MAX), "misfits", misfits_make(NAMED_MAX),
+			      "unmirrored", unmirrored_make(NAMED_MAX), "unwritten",
+			      turn_unwritten(), "full", full_find(), "unreadable",
+			      log_has_unreadable()));
 }

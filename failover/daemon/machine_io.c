@@ -432,38 +432,6 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 	}
 }
 
-/* ---- by hand ---- */
-
-int machine_lasting_check(const char *name, struct err *err)
-{
-	if (keeper_lacks(name, "lasting"))
-		return 0;
-	err_set(err, RC_STATE, NULL,
-		"package %s: has added an address with cmmodnet, which has no lifetime", name);
-	snprintf(err->next, sizeof err->next,
-		 "holdfast package give-back --stop %s, and then start it", name);
-	return err->rc;
-}
-
-int machine_adopt(struct local *local, struct err *err)
-{
-	struct keeper_order order = local->order;
-
-	if (!lease_is_held())
-		return err_set(err, RC_STATE, "see holdfast status",
-			       "package %s: still runs by hand, for this node has no lease",
-			       local->name);
-	if (packaged.has_old_config)
-		return err_set(
-			err, RC_STATE, "see holdfast status",
-			"package %s: still runs by hand, for this node has an old cluster file",
-			local->name);
-	order.is_by_hand = 0;
-	order.wanted = COPY_RUNNING;
-	order.epoch = (uint64_t)packaged.epoch;
-	return machine_order(local, &order, err);
-}
-
 /* ---- all the time ---- */
 
 static void kill_work(uv_work_t *work)

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "failover/client/folder_io.h"
-#include "failover/client/trace_io.h"
 #include "failover/daemon/packaged.h"
 
 enum {
@@ -166,14 +165,10 @@ void machine_report_tell(struct local *local)
 /* Returns whether the package is on this machine. S1: a report that is gone does not show that it has halted. */
 static int report_find(const struct local *local, struct keeper_report *report)
 {
-	struct err ignored;
-
 	if (keeper_read(local->name, report, NULL) == 0)
 		return 1;
 	if (machine_state_of(local) == COPY_HALTED)
 		return 0;
-	if (traces_restore(&ignored) == 0)
-		return keeper_read(local->name, report, NULL) == 0;
 	*report = local->report;
 	report->is_unread = 1;
 	return 1;
@@ -234,12 +229,6 @@ void machine_read(const char *name)
 	local->told = report;
 }
 
-void machine_files_look(const struct local *local)
-{
-	if (machine_state_of(local) != COPY_HALTED && keeper_lacks(local->name, "report"))
-		machine_read(local->name);
-}
-
 int machine_stays_unread(const struct local *local)
 {
 	return local->unread_since.ns && is_due(mono_add_ms(local->unread_since, UNREAD_MS));
@@ -265,12 +254,11 @@ static int order_write(const struct local *local, const struct keeper_order *ord
 	return rc;
 }
 
-/* S4, S5: commands act on a copy that is off the lease. `give-back --stop` orders it, and cmmodnet gives it an address without
- * a lifetime. They take the same lock. An order that cannot be read counts as unchanged, as everywhere. */
+/* S4: `give-back --stop` may order a detached instance to stop at the same moment, under the same
+ * lock. An order that cannot be read counts as unchanged. */
 static int shared_order_write(const struct local *local, const struct keeper_order *order,
 			      struct err *err)
 {
-	const int adopts = local->order.is_by_hand && !order->is_by_hand;
 	const int lock = keeper_folder_lock(local->name, 0);
 	struct keeper_order last;
 	int rc;
@@ -279,8 +267,6 @@ static int shared_order_write(const struct local *local, const struct keeper_ord
 			 last.wanted != local->order.wanted))
 		rc = err_set(err, RC_BUSY, "try again", "package %s: another command acts on it",
 			     local->name);
-	else if (adopts && machine_lasting_check(local->name, err))
-		rc = err->rc;
 	else
 		rc = order_write(local, order, err);
 	if (lock >= 0)

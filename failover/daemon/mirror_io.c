@@ -18,11 +18,12 @@ enum {
 	KEY_BANKS = KEY_HEADS + PACKAGES_MAX,
 	KEY_RECEIPTS = KEY_BANKS + 2 * BANK_KEYS * PACKAGES_MAX, /* two for each node */
 	KEY_DOUBTS = KEY_RECEIPTS + 2 * CLUSTER_NODES_MAX,	 /* one for each node */
-	KEY_DETACHERS = KEY_DOUBTS + CLUSTER_NODES_MAX,		 /* likewise */
+	KEY_RETIRED = KEY_DOUBTS +
+		      CLUSTER_NODES_MAX, /* likewise; only earlier releases write them */
 	HEAD_BYTES = 3,
 };
 
-static_assert(KEY_DETACHERS + CLUSTER_NODES_MAX <= TABLE_KEYS, "all keys fit");
+static_assert(KEY_RETIRED + CLUSTER_NODES_MAX <= TABLE_KEYS, "all keys fit");
 
 static struct stored {
 	uint8_t *value;
@@ -137,14 +138,10 @@ int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value)
 	return bytes <= sizeof text && table_entry_out(out, KEY_VALUES + v, text, bytes);
 }
 
-int mirror_doubt_out(struct bytes_out *out, unsigned node, const char *boot)
+/* Any value is a doubt. Earlier releases read it as a boot id, and "?" as any boot. */
+int mirror_doubt_out(struct bytes_out *out, unsigned node, bool is_doubted)
 {
-	return table_entry_out(out, KEY_DOUBTS + node - 1, boot, strlen(boot));
-}
-
-int mirror_detacher_out(struct bytes_out *out, unsigned node, const char *boot)
-{
-	return table_entry_out(out, KEY_DETACHERS + node - 1, boot, strlen(boot));
+	return table_entry_out(out, KEY_DOUBTS + node - 1, "?", is_doubted);
 }
 
 static unsigned receipt_key(enum receipt which)
@@ -258,18 +255,13 @@ static void node_take(const json_t *node, unsigned n)
 	};
 }
 
-static void boot_take(unsigned key, char boot[MACHINE_BOOT_TEXT_BYTES])
+static void doubt_take(unsigned n)
 {
-	snprintf(boot, MACHINE_BOOT_TEXT_BYTES, "%.*s", (int)table[key].bytes,
-		 (const char *)table[key].value ?: "");
-}
+	const bool is_doubted = table[KEY_DOUBTS + n - 1].bytes != 0;
 
-static void boots_take(unsigned n)
-{
-	if (!table[KEY_DOUBTS + n - 1].bytes != !packaged.doubts[n][0])
+	if (is_doubted != packaged.is_doubted[n])
 		spares_outdate();
-	boot_take(KEY_DOUBTS + n - 1, packaged.doubts[n]);
-	boot_take(KEY_DETACHERS + n - 1, packaged.detachers[n]);
+	packaged.is_doubted[n] = is_doubted;
 }
 
 static void world_take(const json_t *facts)
@@ -298,7 +290,7 @@ static void world_take(const json_t *facts)
 			node_take(node, (unsigned)n);
 	}
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
-		boots_take(n);
+		doubt_take(n);
 	for (unsigned p = 0; p < PACKAGES_MAX; p++)
 		slot_take(p);
 	for (unsigned v = 0; v < VALUES_MAX; v++) {
@@ -341,7 +333,7 @@ static int conf_load(struct err *err)
 	return 0;
 }
 
-/* S12: under the number of a peer, this node would start that one's packages a second time. An older clusterd tells none. */
+/* S12: under the number of a peer, this node would start that one's packages a second time. */
 static int self_follow(const json_t *facts, struct err *err)
 {
 	const json_int_t self = member_number(facts, "self");

@@ -69,9 +69,7 @@ extern struct packaged {
 	int is_idle;	    /* the node runs only to take a configuration, and gives no lease */
 	uint32_t incarnations[CLUSTER_NODES_MAX + 1]; /* 0: no member */
 	enum table_mode modes[CLUSTER_NODES_MAX + 1];
-	char doubts[CLUSTER_NODES_MAX + 1]
-		   [MACHINE_BOOT_TEXT_BYTES]; /* hand_io.c, step 8; "": none */
-	char detachers[CLUSTER_NODES_MAX + 1][MACHINE_BOOT_TEXT_BYTES]; /* step 10 there */
+	bool is_doubted[CLUSTER_NODES_MAX + 1]; /* see hand_io.c */
 	char *texts[PACKAGES_MAX];
 	json_t *values[VALUES_MAX];
 	json_t *unreached; /* its keys are locks that this node cannot take; "*": all */
@@ -114,8 +112,7 @@ int mirror_states_out(struct bytes_out *out, const struct plan_world *next);
 int mirror_text_out(struct bytes_out *out, unsigned p, const char *text,
 		    const struct package_state *state);
 int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value);
-int mirror_doubt_out(struct bytes_out *out, unsigned node, const char *boot);
-int mirror_detacher_out(struct bytes_out *out, unsigned node, const char *boot);
+int mirror_doubt_out(struct bytes_out *out, unsigned node, bool is_doubted);
 
 /* The first and the last entry of this node's write for a request. The log may take only the beginning of a write. */
 enum receipt { RECEIPT_FIRST, RECEIPT_LAST };
@@ -149,7 +146,6 @@ struct local {
 	int owes_order;	       /* its file lacks the halt at the end of the lease */
 	unsigned revivals;     /* in quick succession */
 	unsigned unread_pings; /* in a row */
-	int has_hung;	       /* a keeper of this copy has, before */
 	int was_sound;	       /* it has lacked nothing at some time under its present file */
 	bool is_restart_told;  /* an event has reported a restart, and none its end */
 	bool is_offline_told;  /* likewise for the loss of a subnet */
@@ -177,7 +173,6 @@ int machine_is_unsure(void); /* an order or a report cannot be read just now */
 int machine_stays_unread(const struct local *local);
 int machine_owes_failure(const struct local *local); /* to the log */
 void machine_read(const char *name); /* its report and its order, which have changed */
-void machine_files_look(const struct local *local); /* now and then: no event tells of a removal */
 
 /* Events: one with these words, or those that its report has since `told`. */
 void machine_tell(const struct local *local, enum daemon_weight weight, const char *verb,
@@ -208,12 +203,6 @@ int machine_gives_up(void);
 /* RC_STATE if this node has for a while been unable to take or to write the lock of that package. */
 int machine_lock_check(const struct package *package, struct err *err);
 int machine_is_ending(void); /* its packages, for the lease is over */
-
-/* Let what runs by hand rest on the lease. */
-int machine_adopt(struct local *local, struct err *err);
-
-/* S5: the cluster must not adopt an address without a lifetime. */
-int machine_lasting_check(const char *name, struct err *err);
 
 /* ---- detach_io.c ---- */
 
@@ -251,26 +240,20 @@ void base_loss_fact(unsigned p, struct turn_fact *fact);
 
 /* ---- hand_io.c ---- */
 
-/* Enter as detached what other nodes run by hand. Returns 0 while some answer is missing. */
-int hands_enter(struct plan_world *world);
+/* Enter as detached what the nodes run outside the cluster. Returns whether packages may start. */
+bool hands_enter(struct plan_world *world);
 
-/* The entries of steps 8 and 10. They follow the states of that world. Returns 0 if the page is full. */
-int hands_boots_out(struct bytes_out *out, const struct plan_world *world);
+/* The entries for doubts, which must follow the states of that world. False: the page is full. */
+bool hands_doubts_out(struct bytes_out *out);
 
-/* After machine_fact(). It marks a halted keeper that says nothing of the log's detached copy. */
-void hands_fact(unsigned p, struct turn_fact *fact);
-
-/* What that node has by hand, and the log cannot show; NULL: nothing. It lasts until the next call. */
+/* Why that node is doubted, and what to do; nullptr: it is not. Valid until the next call. */
 const char *hands_doubt(unsigned node);
 
-/* Does another boot of that node answer than the one which the log doubts, and show nothing? */
-int hands_doubt_has_rebooted(unsigned node);
-
-/* Were the nodes asked in this membership, and since the last claim of a start by hand on this machine? */
-int hands_are_current(void);
+/* Were the nodes asked in this membership, and since the last break-glass on this machine? */
+bool hands_are_current(void);
 
 /* Does the log account for all that was started by hand on this node? */
-int hands_are_logged(void);
+bool hands_are_logged(void);
 
 /* Why nothing starts, and what to do; NULL unless a member's answer is overdue. It lasts until the next call. */
 const char *hands_wait(void);
@@ -315,7 +298,6 @@ struct change_op {
 	const char *name;
 	int (*work_out)(struct change *change);
 	int names_package;
-	int (*committed)(struct change *change); /* may be NULL */
 };
 
 void turn_request(struct rpc_call *call, const struct change_op *op);
@@ -360,13 +342,8 @@ json_t *look_legacy_flag(const struct package *package);
 int apply_work_out(struct change *change);
 int delete_work_out(struct change *change);
 
-/* Does the file in the log name all that this node's copy uses? */
-int apply_adoption_check(struct change *change);
-
-/* What a copy with that text uses, and the log's files lack; NULL: nothing. Valid until the next call. */
-const char *apply_text_misfit(const char *text, const struct package *logged);
-
-/* The same for the copy on this node. S1: a file that cannot be read does not fit. */
+/* What the instance on this node uses, and the log's file lacks; nullptr: nothing. Valid until the
+ * next call. S1: a file that cannot be read does not fit. */
 const char *apply_misfit(const struct package *logged);
 
 /* ---- removed_io.c ---- */

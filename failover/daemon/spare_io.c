@@ -181,7 +181,7 @@ static int doubted_nodes(void)
 	int nodes = 0;
 
 	FOR_EACH_NAMED_NODE (n)
-		nodes |= (packaged.doubts[n][0] != '\0') << (n - 1);
+		nodes |= packaged.is_doubted[n] << (n - 1);
 	return nodes;
 }
 

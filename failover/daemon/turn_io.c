@@ -372,7 +372,6 @@ static void turn_take(void)
 		int is_sound;
 
 		machine_fact(p, &turn.facts[p]);
-		hands_fact(p, &turn.facts[p]);
 		detach_fact(p, &turn.facts[p]);
 		disk_loss_fact(p, &turn.facts[p]);
 		is_sound = value_fact(packaged.world.packages[p], &turn.facts[p]);
@@ -389,7 +388,7 @@ static void turn_take(void)
 	values_tidy(&change.out);
 	must_write |= value_deferred_out(&change);
 	change.is_partial = !mirror_states_out(&change.out, &change.world) ||
-			    !hands_boots_out(&change.out, &change.world) ||
+			    !hands_doubts_out(&change.out) ||
 			    (must_write &&
 			     !table_mode_out(&change.out, self, packaged.incarnations[self], mode));
 	if (change.out.at != page)
@@ -468,10 +467,10 @@ static void request_end(const struct err *err)
 	free(request);
 }
 
-/* Returns 1 if an earlier write settles the request. An op that acts on its commit needs a write in this view. */
+/* Returns 1 if an earlier write settles the request. */
 static int request_has_landed(void)
 {
-	if (requests->op->committed || !mirror_has_receipt(RECEIPT_FIRST, requests->receipt))
+	if (!mirror_has_receipt(RECEIPT_FIRST, requests->receipt))
 		return 0;
 	if (!mirror_has_receipt(RECEIPT_LAST, requests->receipt)) {
 		err_set(&change.err, RC_TIMEOUT, "it may still take effect; see holdfast status",
@@ -533,8 +532,6 @@ static void request_take(void)
 		write_begin(FOR_CHECK);
 		return;
 	}
-	if (op->committed)
-		machine_lease_want();
 	requests->is_partial = change.is_partial;
 	change.out.end += RECEIPT_BYTES;
 	mirror_receipt_out(&change.out, RECEIPT_LAST, requests->receipt);
@@ -598,8 +595,6 @@ static int write_settle(void)
 	    !is_due(writing.again_at))
 		return 0;
 	if (is_same_view && writing.stage == COMMITTED && !change.is_partial) {
-		if (writing.is_request && requests->op->committed)
-			requests->op->committed(&change);
 		if (writing.is_request)
 			request_end(&change.err);
 		else

@@ -53,12 +53,10 @@ void values_begin(void)
 	deferred = json_object();
 }
 
-/* NULL: there is none. The file of an older packaged has bare values. */
+/* NULL: there is none. */
 static json_t *deferred_get(const char *name)
 {
-	json_t *entry = json_object_get(deferred, name);
-
-	return json_is_array(entry) ? json_array_get(entry, 0) : entry;
+	return json_array_get(json_object_get(deferred, name), 0);
 }
 
 /* NULL: it is deferred no longer. A full folder must not fail a stop, nor leave older values for the next packaged. */

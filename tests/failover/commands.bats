@@ -545,7 +545,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	eventually package remove -y rival
 }
 
-@test "break-glass needs a proof and no daemon, is recorded, and is given back without a restart" {
+@test "break-glass needs a proof and no daemon, is recorded, and is given back" {
 	local before
 	on a cmhaltcl -f
 	nodes stop a
@@ -572,7 +572,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	eventually is web '.state == "detached"'
 	package give-back web
 	runs web a
-	[ "$(starts)" -eq $((before + 1)) ]
+	[ "$(starts)" -eq $((before + 2)) ]
 	says 0 'starts package web by hand on a; fenced: nobody; vouched for: b' on b holdfast explain
 }
 

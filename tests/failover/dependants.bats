@@ -41,13 +41,6 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	app_says '.failures == 0'
 }
 
-@test "a dependant that fails by itself has failed" {
-	touch go
-	chain_add a --set successor_halt_timeout=0
-	on a kill -KILL "$(<app.pid)"
-	eventually app_says '.state == "halted" and .failures == 1'
-}
-
 @test "a base does not return under the dependant that it has ended" {
 	chain_add a --set successor_halt_timeout=0
 	nodes ask a package-stop '"name":"base","with_dependants":true'
@@ -101,50 +94,6 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 		eventually is_back "$starts"
 		[ "$(paste -sd, trace)" = 'stop top,stop app,stop base,start base,start app,start top' ]
 	done
-}
-
-@test "status tells of a base that waits to restart an agent" {
-	add a base --agent ocf:heartbeat:Dummy,state=/run/base.up --set agent_restart=1 --set agent_monitor_interval=1
-	add a app --set dependency_name=d --set 'dependency_condition=base = up' -- \
-		sh -c "trap 'until [ -e $PWD/go ]; do sleep 0.1; done; exit' TERM; while :; do sleep 1; done"
-	on a rm /run/base.up
-	logged a 'package app stops'
-	run ! on b holdfast status
-	[[ ${output//[[:space:]]/} == *itrestartsaresourceona:*stoppeditsdependants* ]]
-}
-
-@test "what the admin takes from a base in maintenance resets no node" {
-	install /dev/stdin agent <<-'END'
-		#!/bin/sh
-		[ $1 = validate-all ] || mountpoint -q /run/base || exit 5
-		case $1 in
-		start) touch /run/started ;;
-		monitor) [ -e /run/started ] || exit 7 ;;
-		esac
-	END
-	add a base --set fs_name=none --set fs_type=tmpfs --set fs_directory=/run/base
-	add a app --set dependency_name=d --set 'dependency_condition=base = up' \
-		--set agent_name=r --set "agent_type=ocf:$PWD/agent" --set agent_monitor_interval=1
-	on a holdfast package maintain base
-	on a umount /run/base
-	logged a 'package app has stopped|resets itself'
-	run ! grep 'resets itself' "$NODES/log"
-	eventually app_says '.leftovers and .failures == 1'
-}
-
-@test "a failure stays excused when the maintenance of its base ends" {
-	add a base -- sleep 1000
-	add a app --set dependency_name=d --set 'dependency_condition=base = up' \
-		--set service_name=app --set 'service_cmd=/bin/sleep 1001' --set service_fail_fast_enabled=yes
-	add a top --set dependency_name=d --set 'dependency_condition=app = up' -- \
-		sh -c "trap 'until [ -e $PWD/go ]; do sleep 0.1; done; exit' TERM; while :; do sleep 1; done"
-	on a holdfast package maintain base
-	on a pkill -xf '/bin/sleep 1001'
-	logged a 'package top stops'
-	on a cmmodpkg -m off base || true
-	touch go
-	logged a 'package app has stopped|resets itself'
-	run ! grep 'resets itself' "$NODES/log"
 }
 
 @test "a standby does not pass for the promoted base that was lost" {
@@ -215,61 +164,6 @@ wakes_late() {
 	wakes_late 'service .*: start'
 }
 
-@test "S6: nor an agent whose probe has outlasted the lease" {
-	install /dev/stdin agent <<-END
-		#!/bin/sh
-		case \$1.\$(hostname) in
-		start.a) touch $PWD/ran ;;
-		monitor.*) touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done
-			echo probed >>/var/lib/holdfast/packages/late.log; exit 7 ;;
-		esac
-	END
-	add a late --set agent_name=x --set "agent_type=ocf:$PWD/agent" --set agent_monitor_timeout=100 \
-		--set agent_start_timeout=100 3>&- &
-	wakes_late probed
-}
-
-@test "S6: nor does it promote" {
-	install /dev/stdin agent <<-END
-		#!/bin/sh
-		role=/run/\$OCF_RESOURCE_INSTANCE.role
-		case \$1.\$OCF_RESOURCE_INSTANCE in
-		start.* | demote.*) echo 0 >\$role ;;
-		promote.one) echo 8 >\$role ;;
-		monitor.one)
-			! grep -qs 8 \$role || { touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done; }
-			exit \$(cat \$role || echo 7) ;;
-		promote.two) touch $PWD/ran ;;
-		stop.*) rm -f \$role ;;
-		monitor.*) exit \$(cat \$role || echo 7) ;;
-		esac
-	END
-	add a late --set package_type=promotable --set agent_name=one --set "agent_type=ocf:$PWD/agent" \
-		--set agent_name=two --set "agent_type=ocf:$PWD/agent"
-	nodes ask a value-set '"name":"promotion:late","value":"1"'
-	wakes_late 'agent two: promote'
-}
-
-@test "S6: nor does it start an agent again whose demotion has stopped it" {
-	install /dev/stdin agent <<-END
-		#!/bin/sh
-		role=/run/role
-		case \$1.\$(hostname) in
-		start.a) [ ! -e $PWD/begun ] || touch $PWD/ran; echo 0 >\$role ;;
-		promote.a) echo 8 >\$role ;;
-		demote.a) touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done
-			rm \$role; echo gave way >>/var/lib/holdfast/packages/late.log ;;
-		stop.*) rm -f \$role ;;
-		monitor.*) exit \$(cat \$role || echo 7) ;;
-		esac
-	END
-	add a late --set package_type=promotable --set agent_name=x --set "agent_type=ocf:$PWD/agent" --set agent_halt_timeout=100
-	nodes ask a value-set '"name":"promotion:late","value":"1"'
-	logged a 'package late is promoted'
-	nodes ask a value-set '"name":"promotion:late","value":"-1"'
-	wakes_late 'gave way'
-}
-
 @test "a packaged that stands still while clusterd restarts stops nothing" {
 	add a app -- sleep 1000
 	nodes signal STOP a packaged
@@ -281,22 +175,6 @@ wakes_late() {
 	await a '.lease.dependants == ["packaged"]'
 	on a holdfast package start app
 	run ! grep 'package app stops' "$NODES/log"
-}
-
-@test "the last report of a package that was removed is forgotten" {
-	# shellcheck disable=SC2016
-	printf '%s\n' '#!/bin/sh' '[ $1 != stop ]' >script
-	chmod 755 script
-	add a old --set "external_script=$PWD/script"
-	on a setsid --fork strace -o /dev/null -p "$(on a pidof packaged)" -e trace=unlinkat \
-		-e inject=unlinkat:error=EIO:signal=KILL 2>traced
-	eventually grep -q attached traced
-	run ! on b holdfast package stop old
-	logged a 'packaged has ended'
-	on b holdfast package remove --yes old
-	[ -e "$NODES/a/run/packages/old/report" ]
-	nodes start a packaged
-	eventually test ! -e "$NODES/a/run/packages/old"
 }
 
 @test "S5: outside a package, cmmodnet waits for the addresses of every lost node" {
@@ -313,14 +191,4 @@ wakes_late() {
 	nodes ask b halt-anyway '"wait_ms":1'
 	await b '.state == "halted"'
 	[ "$(sed -n 's/.*b: clusterd: package \(.*\) has stopped.*/\1/p' "$NODES/log" | xargs)" = 'top app base' ]
-}
-
-@test "cmhaltnode outlasts a restart of clusterd" {
-	chain_add b
-	on b cmhaltnode -f 3>&- &
-	halting=$!
-	logged b 'package top stops'
-	nodes restart b clusterd
-	touch go
-	wait "$halting"
 }

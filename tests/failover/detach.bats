@@ -34,28 +34,6 @@ detach_hangs() {
 	story_is 'a starts'
 }
 
-@test "S5: no maintenance begins while a start waits for the stop on the same node" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
-	on a holdfast package add db --node a --set 'service_ready_cmd=pgrep -xf "sleep 900"' -- sh -c 'trap "" TERM; exec sleep 900'
-	run ! on a holdfast package stop -t 1 db
-	run ! on a holdfast package start -t 1 db
-	run -1 on a holdfast package maintain -t 1 db
-	[[ $output == *'package db: is still to start on a'* ]]
-}
-
-@test "S5: nor while it waits for the stop of a copy that has failed" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
-	on a holdfast package add db --node a --set service_restart=none -- sleep 901
-	on a holdfast package add web --node a --set dependency_name=db --set 'dependency_condition=db = up' \
-		--set 'service_ready_cmd=pgrep -xf "sleep 900"' -- sh -c 'trap "" TERM; exec sleep 900'
-	on a pkill -xf 'sleep 901'
-	is_failing() { nodes ask a packages | grep -q '"failing"'; }
-	eventually is_failing
-	run ! on a holdfast package start -t 1 -n a db
-	run -1 on a holdfast package maintain -t 1 db
-	[[ $output == *'package db: is still to start on a'* ]]
-}
-
 @test "S5: no maintenance begins while a move waits, and a move that has failed does not come later" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
 	on a holdfast package add db --node a --node b -- sleep 900
@@ -70,27 +48,6 @@ detach_hangs() {
 	eventually on b holdfast package add web --node b -- sleep 901
 	[[ $(on a holdfast package plan) != *db* ]]
 	run ! on b pgrep -xf 'sleep 900'
-}
-
-@test "a package that is still starting is not detached" {
-	cluster 1 --packages --watchdog 60
-	on a holdfast package add db --set auto_run=no --set service_ready_cmd=/bin/false --set service_start_timeout=900 -- sleep 1000
-	run ! on a holdfast package start -t 1 db
-	eventually on a pgrep -xf 'sleep 1000'
-	run -1 on a holdfast package detach
-	[[ $output == *'package db: cannot be detached while it is starting'* ]]
-}
-
-@test "a node that has detached and not halted is not chosen" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	on a holdfast package add db -- sleep 1000
-	must a package-detach
-	on b holdfast package add --timeout 60 web --node a --node b -- sleep 1000
-	run -1 on b holdfast package move web a
-	[[ $output == *'a is detaching'* ]]
-	[[ $(on b holdfast package plan --lose a) == *'db would run nowhere'* ]]
-	on a holdfast package attach
-	on b holdfast package move web a
 }
 
 @test "a halt during an attach frees the package" {
@@ -146,19 +103,6 @@ detach_hangs() {
 	nodes ask b packages | jq -e '.packages[0].state == "detached"'
 }
 
-@test "S5: a new word begins the drain anew" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'IO_DRAIN_TIME 100ms'
-	on a holdfast package add db -- sleep 900
-	on a holdfast package detach
-	nodes power off a
-	await b 'all(.nodes[0].channels[]; .state == "down") and .members == ["b"]'
-	forgets() { nodes ask b package-forget "\"name\":\"db\",\"node\":\"a\"$1" | tee /dev/stderr | jq -e "$2"; }
-	eventually forgets '' '.cause == "busy"'
-	beats_pass b 4
-	forgets ',"anew":true' '.cause == "busy"'
-	eventually forgets '' .ok
-}
-
 @test "S5: forget takes no word for a node that answers again during the question" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900
@@ -168,46 +112,6 @@ detach_hangs() {
 	returns() { asked 'Go and look' && nodes start a clusterd && await a true; }
 	{ returns >&2 && echo a; } | on b holdfast package forget db a >said 2>&1 || cat said
 	grep 'a is not off: its clusterd answers' said
-}
-
-@test "S5: nor for one that answers again during the drain" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'IO_DRAIN_TIME 10s'
-	on a holdfast package add db -- sleep 900
-	on a cmhaltnode -d
-	nodes stop a clusterd lockd
-	await b 'all(.nodes[0].channels[]; .state == "down")'
-	on b sh -c 'holdfast package forget db a; true' >said 2>&1 <<<a &
-	asked 'for the last writes to land'
-	on b pkill -STOP -xf 'holdfast package forget db a'
-	nodes start a clusterd
-	await a true
-	on b pkill -CONT -xf 'holdfast package forget db a'
-	wait $!
-	grep 'a is not off' said
-	db_says b '.state == "detached"'
-	# The next word gets a drain of its own.
-	nodes stop a clusterd
-	on b holdfast package forget db a <<<a | grep 'for the last writes to land'
-}
-
-@test "S5: forget takes no word that is older than the view" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
-	on a holdfast package add db -- sleep 900
-	on a holdfast package detach
-	nodes power off a
-	await b 'all(.nodes[0].channels[]; .state == "down")'
-	is_drained_first() { nodes ask b package-forget '"name":"db","node":"a"' | jq -e '.cause == "busy"'; }
-	is_drained_first
-	goes_to_look() {
-		asked 'Go and look'
-		nodes power on a
-		members a b
-		nodes power off a
-		await b '.members == ["b"] and all(.nodes[0].channels[]; .state == "down")'
-	}
-	{ goes_to_look >&2 && echo a; } | on b holdfast package forget db a >said 2>&1 || true
-	grep 'the view has changed' said
-	is_drained_first
 }
 
 @test "S1: a halted node that hears nobody calls no package down" {
@@ -235,13 +139,6 @@ detach_hangs() {
 	done
 }
 
-@test "the wish to detach ends with its membership" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
-	on a holdfast package add db --node a -- sleep 900
-	on a cmhaltnode -d
-	eventually test ! -e "$NODES/a/run/packaged.sock.detached"
-}
-
 @test "S4: a late give-back --stop takes no attached copy off the lease" {
 	local late
 	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
@@ -257,23 +154,6 @@ detach_hangs() {
 	wait $late || true
 	grep 'does not run by hand' said
 	on a pgrep -xf 'sleep 900'
-	# Nor does it pass an attach that is under way.
-	on a holdfast package detach
-	exec {folder}<"$NODES/a/run/packages/db"
-	flock "$folder"
-	on a holdfast package give-back --stop db >said 2>&1 3>&- {folder}<&- &
-	asked 'Waiting for another program'
-	on a pgrep -xf 'sleep 900'
-	flock -u "$folder"
-	wait $!
-}
-
-@test "S4: the stop of a detached copy by give-back is off the lease" {
-	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
-	on a holdfast package add db --node a -- sleep 900
-	on a cmhaltnode -d
-	on a holdfast package give-back --stop db
-	jq -e '.is_by_hand == 1' "$NODES/a/run/packages/db/order"
 }
 
 @test "a halt with -f names what stays: detached, or by hand" {
@@ -290,12 +170,4 @@ detach_hangs() {
 	on b holdfast package break-glass --yes db
 	run -0 on b cmhaltnode -f
 	[[ $output == *'package db stays on b'* ]]
-}
-
-@test "a detach that the end of the lease turns into a stop does not succeed" {
-	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	on a holdfast package add web --node a -- sleep 900
-	nodes cut a b && nodes cut a c
-	run -1 on a holdfast package detach -t 60
-	[[ $output == *'has lost its lease'* || $output == *'has no quorum'* ]]
 }

@@ -282,7 +282,7 @@ guards_change_behind_a() {
 	on b cmhaltnode -f
 	on a holdfast package break-glass -y --trust-disks db </dev/null
 	on b cmruncl --timeout 120
-	logged b 'nothing starts on b: package db runs by hand on a'
+	logged b 'nothing starts on b: package db was started by hand on a'
 	run ! on b pgrep -xf 'sleep 901'
 	# The next keeper finds the newer cluster file.
 	on a pkill -KILL -x holdfast-keeper

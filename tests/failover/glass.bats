@@ -34,7 +34,7 @@ glass_breaks() {
 	members a
 	eventually on a holdfast package give-back -t 30 db
 	runs_on a
-	story_is 'a starts,a starts'
+	story_is 'a starts,a starts,a starts'
 	run ! grep -E 'a: .*was ejected' "$NODES/log"
 }
 
@@ -73,12 +73,6 @@ a_stays_out() { [[ $(on a lockd --by-hand take db 2>&1) == *'was ejected'* ]]; }
 	a_stays_out
 }
 
-@test "S10: so is one before the glass is broken" {
-	stops_unseen
-	b_takes_by_hand
-	a_stays_out
-}
-
 # a has an old file of db, with the address that web has now.
 @test "S5: a copy from an old file holds up all starts, though its node has stayed a member" {
 	local ip=(--set ip_subnet=10.13.1.0 --set ip_address=10.13.1.100) spares=/var/lib/holdfast/packages
@@ -97,17 +91,6 @@ a_stays_out() { [[ $(on a lockd --by-hand take db 2>&1) == *'was ejected'* ]]; }
 	await a 'all(.nodes[1].channels[]; .state == "down")'
 	on a holdfast package break-glass -y db <<<b
 	nodes back lock
-	logged a 'nothing starts on a: package db runs by hand on a, from a file'
+	logged a 'nothing starts on a: package db was started by hand on a, from a file'
 	run ! on a pgrep -xf 'sleep 902'
-}
-
-@test "break-glass warns on a node that is not the package's" {
-	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
-	on a holdfast package add db --node a -- sleep 901
-	eventually test -e "$NODES/b/state/packages/db.conf"
-	on a cmhaltcl -f
-	run -0 on b holdfast package break-glass --preview db
-	[[ $output == *'not one of its nodes'* ]]
-	run -0 on a holdfast package break-glass --preview db
-	[[ $output != *'not one of its nodes'* ]]
 }

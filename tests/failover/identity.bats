@@ -35,13 +35,6 @@ move_after_restart_is_refused() {
 	move_after_restart_is_refused
 }
 
-@test "a disk is remembered beside one that cannot reserve" {
-	two_disks
-	truncate -s 1M plain
-	runs_misnamed "1a GUARDED_DISK db $PWD/plain"
-	move_after_restart_is_refused
-}
-
 thin_disks() {
 	two_disks
 	for lun in 2 3; do
@@ -49,37 +42,13 @@ thin_disks() {
 	done
 }
 
-@test "a thin unit is remembered" {
-	thin_disks
-	runs_misnamed
-	nodes power off a
-	b_is_refused
-}
-
-@test "but its reservation proves nothing of a lost node, nor of a failed stop" {
+@test "the reservation of a thin unit proves nothing of a lost node, nor of a failed stop" {
 	thin_disks
 	runs_misnamed
 	[[ $(revoke_ask) == *'no reservation can keep this node'* ]]
 	nodes power off b
 	await a '.nodes[1].proof.data != null'
 	nodes is a '.nodes[1].proof.data == "watchdog"'
-}
-
-@test "an exclusion does not pass for the first start" {
-	two_disks
-	named other db
-	nodes power off b
-	is_excluded a b
-	nodes power on b
-	on b ln -s shared/db /run/name
-	members a b
-	eventually on b holdfast lock run --wait 5 db -- true
-	# Nor does it forget the disks of that start.
-	nodes power off a
-	is_excluded b a
-	nodes power on a
-	on a ln -s shared/other /run/name
-	eventually lock_is_refused a 'lead to other disks here'
 }
 
 @test "the disks of break-glass are believed, also beside one that cannot reserve" {
@@ -99,7 +68,7 @@ thin_disks() {
 	on a cmruncl
 	eventually on a holdfast package give-back -t 30 db
 	runs_on a
-	story_is 'a starts,a starts'
+	story_is 'a starts,a starts,a starts'
 }
 
 @test "a key by hand of an earlier boot overrules nothing, and proves nothing" {
@@ -120,61 +89,21 @@ thin_disks() {
 conf_apply() { must a apply "\"text\":$(sed "$1" "$NODES/cluster.conf" | jq -Rs .)"; }
 is_called_old() { [[ $(on b holdfast package break-glass --preview db 2>&1) == *'had other GUARDED_DISK lines'*--trust-disks* ]]; }
 
-# moves_behind_b OLD-SED NEW-SED [ADD]: the package moves to another disk while b is down
-moves_behind_b() {
-	conf_apply "$1"
-	"${3:-db_add}"
+@test "break-glass refuses a disk that the cluster has retired behind its node's back" {
+	two_disks
+	conf_apply '/GUARDED_DISK other/d'
+	db_add
 	runs_on a
 	on a holdfast package stop db
 	on b cmhaltnode
 	nodes stop b
-	conf_apply "$2"
-	SOURCE=/dev/shared/other "${3:-db_add}"
+	conf_apply '/GUARDED_DISK other/d; s|/dev/shared/db|/dev/shared/other|'
+	SOURCE=/dev/shared/other db_add
 	eventually on a holdfast package start db
 	runs_on a
-}
-
-glass_on_b_is_refused() {
 	nodes power off a
 	nodes start b
 	eventually is_called_old
 	run ! on b holdfast package break-glass -y db <<<$'a\nc'
 	story_is 'a starts,a starts'
-}
-
-retired_behind_b() {
-	two_disks
-	moves_behind_b "$@"
-	glass_on_b_is_refused
-}
-
-GUARDS_OTHER='/GUARDED_DISK other/d; s|/dev/shared/db|/dev/shared/other|'
-
-@test "break-glass refuses a disk that the cluster has retired behind its node's back" {
-	retired_behind_b '/GUARDED_DISK other/d' "$GUARDS_OTHER"
-}
-
-@test "also if only the new disk is guarded" { retired_behind_b '/GUARDED_DISK/d' "$GUARDS_OTHER"; }
-
-@test "or only the old one" { retired_behind_b '/GUARDED_DISK other/d' '/GUARDED_DISK/d'; }
-
-agent_mounts_add() {
-	must a package-apply "\"texts\":[$(printf '%s\n' 'package_name db' 'node_name a' 'node_name b' \
-		'agent_name fs' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device ${SOURCE:-/dev/shared/db}" \
-		'agent_parameter directory /run/db' 'agent_parameter fstype ext4' \
-		'service_name writer' "service_cmd \"exec /usr/bin/python3 -S $PWD/writer.py\"" | jq -Rs .)]"
-}
-
-@test "or if the package had no lock when its disk was retired" { retired_behind_b '/GUARDED_DISK/d' "$GUARDS_OTHER" agent_mounts_add; }
-
-@test "or if a node was excluded under yet another name since the disk was retired" {
-	cluster 3 --packages --shared db --shared other --watchdog 5 --set 'MEMBER_TIMEOUT 5s'
-	moves_behind_b '/GUARDED_DISK other/d' "$GUARDS_OTHER"
-	on a holdfast package stop db
-	for node in a c; do on $node ln -s shared/other /run/name; done
-	conf_apply '/GUARDED_DISK other/d; s|/dev/shared/db|/run/name|'
-	eventually guards_name a
-	nodes power off c
-	is_excluded a c
-	glass_on_b_is_refused
 }

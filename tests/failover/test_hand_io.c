@@ -11,7 +11,6 @@
 
 #include <cmocka.h>
 
-#include "base/crc32c.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/daemon/packaged.h"
 
@@ -74,20 +73,9 @@ uint32_t mirror_sum(unsigned)
 	return 7;
 }
 
-const char *apply_text_misfit(const char *text, const struct package *)
+int mirror_doubt_out(struct bytes_out *, unsigned node, bool is_doubted)
 {
-	return strcmp(text, "less") == 0 ? NULL : "more";
-}
-
-int mirror_doubt_out(struct bytes_out *, unsigned node, const char *boot)
-{
-	memmove(packaged.doubts[node], boot, strlen(boot) + 1);
-	return 1;
-}
-
-int mirror_detacher_out(struct bytes_out *, unsigned node, const char *boot)
-{
-	memmove(packaged.detachers[node], boot, strlen(boot) + 1);
+	packaged.is_doubted[node] = is_doubted;
 	return 1;
 }
 
@@ -107,22 +95,9 @@ static void reply(unsigned n, json_t *answer, const struct err *err)
 	json_decref(answer);
 }
 
-static void b_claims(const char *boot)
+static void b_answers(const char *text)
 {
-	reply(B, json_pack("{s:s, s:b}", "boot", boot, "claimed", 1), NULL);
-}
-
-static void b_shows_nothing(const char *boot)
-{
-	reply(B, json_pack("{s:s}", "boot", boot), NULL);
-}
-
-static void b_runs_db(const char *boot)
-{
-	reply(B,
-	      json_pack("{s:s, s:[s], s:[s], s:{s:i}}", "boot", boot, "names", "db", "here", "db",
-			"checksums", "db", 7),
-	      NULL);
+	reply(B, json_loads(text, 0, nullptr), nullptr);
 }
 
 static void b_is_silent(void)
@@ -130,35 +105,37 @@ static void b_is_silent(void)
 	reply(B, json_object(), &(struct err){ .rc = RC_UNREACHABLE });
 }
 
-/* A turn whose write is refused. Returns whether it might have started something. */
-static int turn_unwritten_take(void)
+#define CLAIMS "{\"claimed\": true}"
+#define RUNS_DB "{\"names\": [\"db\"], \"here\": [\"db\"], \"checksums\": {\"db\": 7}}"
+
+static struct copy *const db_on_b = &packaged.world.states[0].copies[B];
+
+/* A turn whose write is refused. Returns whether it might have started a package. */
+static bool turn_unwritten_take(void)
 {
-	const int is_whole = hands_enter(&packaged.world);
+	const bool may_start = hands_enter(&packaged.world);
 
 	if (asked[A].done)
-		reply(A, json_pack("{s:s}", "boot", packaged.boot), NULL);
-	return is_whole;
+		reply(A, json_object(), nullptr);
+	return may_start;
 }
 
-static int turn_take(void)
+static bool turn_take(void)
 {
-	const int is_whole = turn_unwritten_take();
+	const bool may_start = turn_unwritten_take();
 
-	hands_boots_out(NULL, &packaged.world);
-	return is_whole;
+	hands_doubts_out(nullptr);
+	return may_start;
 }
 
-/* Each test begins a membership, after the operator's word on all that the last has left. */
+/* Each test begins a membership, in which the question to b is open. */
 static int membership_begin(void **)
 {
 	if (asked[B].done) {
-		snprintf(packaged.doubts[B], sizeof packaged.doubts[B], "former");
-		b_is_silent();
-		turn_unwritten_take();
-		b_is_silent();
+		b_answers("{}");
+		turn_take();
 	}
 	packaged = (struct packaged){ .self = A,
-				      .boot = "own",
 				      .since = packaged.since + 1,
 				      .incarnations[A] = 1,
 				      .modes[A] = TABLE_SERVING,
@@ -167,157 +144,144 @@ static int membership_begin(void **)
 	return 0;
 }
 
-/* ---- tests ---- */
-
-static void a_claim_ends_with_a_later_answer_of_its_boot(void **)
+static void b_joins(enum table_mode mode)
 {
-	b_claims("first");
+	b_answers("{}");
+	packaged.incarnations[B] = 1;
+	packaged.modes[B] = mode;
 	assert_false(turn_take());
-	assert_string_equal(packaged.doubts[B], "first");
-	b_is_silent();
-	assert_false(turn_take());
-	b_shows_nothing("first");
-	assert_true(turn_take());
-	assert_string_equal(packaged.doubts[B], "");
 }
 
-static void s5_a_doubt_stays_in_the_log_until_all_have_answered(void **)
+/* ---- tests ---- */
+
+static void each_answer_has_its_outcome(void **state)
 {
-	b_claims("first");
-	assert_false(turn_take());
+	static const struct {
+		const char *answer;
+		bool is_doubted, is_detached, is_unseen;
+	} rows[] = {
+		{ .answer = "{}", .is_doubted = false },
+		{ .answer = RUNS_DB, .is_detached = true },
+		{ .answer = "{\"detached\": [\"db\"]}", .is_detached = true },
+		{ .answer = "{\"unseen\": [\"db\"]}", .is_detached = true, .is_unseen = true },
+		{ .answer = CLAIMS, .is_doubted = true },
+		{ .answer = "{\"leftovers\": [\"db\"]}", .is_doubted = true },
+		{ .answer = "{\"checksums\": {\"db\": 8}}", .is_doubted = true },
+		{ .answer = "{\"checksums\": {\"old\": 7}}", .is_doubted = true },
+		{ .answer = "{\"detached\": [\"old\"]}", .is_doubted = true },
+	};
+
+	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+		membership_begin(state);
+		b_answers(rows[i].answer);
+		assert_int_equal(turn_take(), !rows[i].is_doubted);
+		assert_int_equal(packaged.is_doubted[B], rows[i].is_doubted);
+		assert_int_equal(db_on_b->state == COPY_DETACHED, rows[i].is_detached);
+		assert_int_equal(db_on_b->is_unseen, rows[i].is_unseen);
+	}
+}
+
+static void silence_holds_up_starts_only_for_a_member(void **)
+{
 	b_is_silent();
-	packaged.since++;
-	assert_false(hands_enter(&packaged.world));
-	b_runs_db("first");
-	assert_false(hands_enter(&packaged.world));
-	hands_boots_out(NULL, &packaged.world);
-	assert_string_equal(packaged.doubts[B], "first");
+	assert_true(turn_take());
+	b_joins(TABLE_SERVING);
+	b_is_silent();
 	assert_false(turn_take());
+	b_answers("{}");
+	assert_true(turn_take());
+}
+
+static void a_lost_question_is_no_silence(void **)
+{
+	reply(B, nullptr, &(struct err){ .rc = RC_UNREACHABLE });
+	assert_false(turn_take());
+	reply(B, json_object(), &(struct err){ .rc = RC_STATE });
+	assert_false(turn_take());
+	assert_true(packaged.is_doubted[B]);
+}
+
+static void s5_a_doubt_outlasts_silence_and_ends_with_a_clean_answer(void **)
+{
+	b_answers(CLAIMS);
+	assert_false(turn_unwritten_take());
+	b_is_silent();
+	assert_false(turn_take());
+	assert_true(packaged.is_doubted[B]);
+	b_is_silent();
+	assert_false(turn_take());
+	b_answers(RUNS_DB);
+	assert_true(turn_take());
+	assert_false(packaged.is_doubted[B]);
+	assert_int_equal(db_on_b->state, COPY_DETACHED);
+}
+
+static void the_operator_ends_the_doubt_of_a_silent_node(void **)
+{
+	b_answers(CLAIMS);
 	turn_take();
-	assert_int_equal(packaged.world.states[0].copies[B].state, COPY_DETACHED);
-	assert_string_equal(packaged.doubts[B], "");
+	b_is_silent();
+	assert_false(turn_take());
+	packaged.is_doubted[B] = false;
+	assert_true(turn_take());
+}
+
+static void s5_an_older_answer_ends_no_doubt_of_another_node(void **)
+{
+	packaged.is_doubted[B] = true;
+	assert_false(turn_take());
+	b_answers("{}");
+	assert_false(turn_take());
+	assert_true(packaged.is_doubted[B]);
+	b_answers("{}");
+	assert_true(turn_take());
 }
 
 static void s5_a_claim_on_this_machine_brings_new_questions(void **)
 {
-	b_shows_nothing("first");
+	b_answers("{}");
 	assert_true(turn_take());
 	claims++;
 	assert_false(hands_are_logged());
 	assert_false(turn_take());
-	b_shows_nothing("first");
+	b_answers("{}");
 	assert_true(turn_take());
 }
 
-static void s12_a_clone_ends_no_doubt_that_the_log_still_lacks(void **)
+static void s5_a_member_logs_its_own_instance_unless_it_goes(void **)
 {
-	b_claims("first");
-	assert_false(turn_unwritten_take());
-	b_shows_nothing("clone");
+	b_joins(TABLE_SERVING);
+	b_answers(RUNS_DB);
 	assert_false(turn_take());
-	assert_string_equal(packaged.doubts[B], "first");
-	b_shows_nothing("clone");
-	assert_false(turn_take());
-	b_shows_nothing("clone");
-	assert_false(turn_take());
-	assert_true(hands_doubt_has_rebooted(B));
-}
-
-static void s12_no_answer_ends_the_doubts_of_two_boots(void **)
-{
-	static const char *const boots[] = { "first", "second", "first" };
-
-	for (unsigned i = 0; i < 4; i++) {
-		b_claims(boots[i / 2]);
-		assert_false(turn_take());
-	}
-	for (unsigned i = 0; i < 6; i++) {
-		b_shows_nothing(boots[i / 2]);
-		assert_false(turn_take());
-	}
-	assert_true(hands_doubt_has_rebooted(B));
-}
-
-static void s12_the_first_boot_with_a_detached_copy_stays_in_the_log(void **)
-{
-	b_runs_db("first");
+	assert_int_equal(db_on_b->state, COPY_HALTED);
+	packaged.incarnations[B] = 0;
+	b_is_silent();
 	assert_true(turn_take());
-	assert_int_equal(packaged.world.states[0].copies[B].state, COPY_DETACHED);
-	assert_string_equal(packaged.detachers[B], "first");
-	packaged.since++;
-	turn_take();
-	b_runs_db("clone");
-	turn_take();
-	assert_string_equal(packaged.detachers[B], "first");
-	packaged.world.states[0].copies[B].state = COPY_HALTED;
-	hands_boots_out(NULL, &packaged.world);
-	assert_string_equal(packaged.detachers[B], "");
+	assert_int_equal(db_on_b->state, COPY_DETACHED);
 }
 
-/* What the log has of b's copy once b has called it detached. */
-static enum copy_state detached_tell(void)
+static void an_old_record_stops_no_instance_that_runs_elsewhere(void **)
 {
-	for (int turns = 0; turns < 2 && asked[B].done; turns++) {
-		reply(B, json_pack("{s:s, s:[s]}", "boot", "first", "detached", "db"), NULL);
-		turn_take();
-	}
-	return packaged.world.states[0].copies[B].state;
-}
-
-static void s5_a_detached_copy_is_entered_unless_it_has_run_elsewhere(void **state)
-{
-	assert_int_equal(detached_tell(), COPY_DETACHED);
-	membership_begin(state);
-	packaged.incarnations[B] = 1;
-	packaged.modes[B] = TABLE_ABSENT;
-	assert_int_equal(detached_tell(), COPY_DETACHED);
-	membership_begin(state);
 	packaged.world.states[0].copies[A].state = COPY_RUNNING;
-	assert_int_equal(detached_tell(), COPY_HALTED);
-}
-
-static void b_has_detached(const char *text, int sends_it)
-{
-	reply(B,
-	      json_pack("{s:s, s:{s:I}, s:{s:s*}}", "boot", "first", "detached_checksums", "db",
-			(json_int_t)crc32c(text, strlen(text)), "texts", "db",
-			sends_it ? text : NULL),
-	      NULL);
-}
-
-static void s5_a_detached_copy_with_another_file_is_judged_by_its_text(void **state)
-{
-	packaged.world.states[0].copies[B].state = COPY_DETACHED;
-	b_has_detached("more", 1);
-	assert_false(turn_take());
-	b_has_detached("less", 0);
-	assert_false(turn_take());
-	b_has_detached("less", 1);
+	b_answers("{\"unseen\": [\"db\"], \"detached\": [\"db\"]}");
 	assert_true(turn_take());
-	membership_begin(state);
-	b_has_detached("more", 0);
-	assert_false(turn_take());
+	assert_int_equal(db_on_b->state, COPY_HALTED);
 }
+
+#define TEST(name) cmocka_unit_test_setup(name, membership_begin)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(a_claim_ends_with_a_later_answer_of_its_boot,
-				       membership_begin),
-		cmocka_unit_test_setup(s5_a_doubt_stays_in_the_log_until_all_have_answered,
-				       membership_begin),
-		cmocka_unit_test_setup(s5_a_claim_on_this_machine_brings_new_questions,
-				       membership_begin),
-		cmocka_unit_test_setup(s12_a_clone_ends_no_doubt_that_the_log_still_lacks,
-				       membership_begin),
-		cmocka_unit_test_setup(s12_no_answer_ends_the_doubts_of_two_boots,
-				       membership_begin),
-		cmocka_unit_test_setup(s12_the_first_boot_with_a_detached_copy_stays_in_the_log,
-				       membership_begin),
-		cmocka_unit_test_setup(s5_a_detached_copy_is_entered_unless_it_has_run_elsewhere,
-				       membership_begin),
-		cmocka_unit_test_setup(s5_a_detached_copy_with_another_file_is_judged_by_its_text,
-				       membership_begin),
+		TEST(each_answer_has_its_outcome),
+		TEST(silence_holds_up_starts_only_for_a_member),
+		TEST(a_lost_question_is_no_silence),
+		TEST(s5_a_doubt_outlasts_silence_and_ends_with_a_clean_answer),
+		TEST(the_operator_ends_the_doubt_of_a_silent_node),
+		TEST(s5_an_older_answer_ends_no_doubt_of_another_node),
+		TEST(s5_a_claim_on_this_machine_brings_new_questions),
+		TEST(s5_a_member_logs_its_own_instance_unless_it_goes),
+		TEST(an_old_record_stops_no_instance_that_runs_elsewhere),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * test_hang_io.c - what packaged does, ping by ping, to a keeper that outlives SIGKILL.
+ * test_hang_io.c - what packaged does, ping by ping, to a keeper that hangs.
  *
  * LINK: failover/daemon/hang_io.c host pkg:jansson
  */
@@ -13,12 +13,11 @@
 
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
-#include "host/fuse.h"
 
 struct packaged packaged;
 
 static struct local db = { .has_keeper = 1, .report.is_alive = 1 };
-static int pings, stalled, ends, kills;
+static int pings, ends, reads_pings;
 
 int is_due(mono_t)
 {
@@ -40,18 +39,9 @@ struct local *machine_local(const char *)
 	return &db;
 }
 
-void machine_files_look(const struct local *)
-{
-}
-
-void machine_kill(struct local *local)
-{
-	kills += local == &db;
-}
-
 int keeper_ping(const char *)
 {
-	return 0;
+	return reads_pings;
 }
 
 void keeper_end(const char *)
@@ -59,50 +49,32 @@ void keeper_end(const char *)
 	ends++;
 }
 
-int fuse_abort_waiting(void)
-{
-	const int count = stalled;
-
-	stalled = 0;
-	return count;
-}
-
-static void ping(int count, enum copy_state wanted, int stalls)
+static void ping(int count, bool is_read)
 {
 	pings = count;
-	db.order.wanted = wanted;
-	stalled = stalls;
+	reads_pings = is_read;
 	hangs_settle();
 }
 
-static void only_a_stop_that_a_second_hang_holds_up_kills_the_package(void **)
+static void each_third_unread_ping_in_a_row_kills_the_keeper(void **)
 {
 	static struct package package;
 
 	packaged.world.packages[0] = &package;
-	ping(3, COPY_HALTED, 1);
-	assert_true(ends == 1 && stalled && !kills);
-	ping(1, COPY_RUNNING, 1);
-	assert_true(!stalled && !kills);
-	ping(1, COPY_HALTED, 0);
-	assert_int_equal(kills, 1);
-	/* Each keeper dies in the end, and the next one hangs. */
-	db.report.is_alive = 0;
-	ping(1, COPY_HALTED, 0);
-	db.report.is_alive = 1;
-	ping(3, COPY_HALTED, 0);
-	assert_int_equal(kills, 2);
-	db.has_keeper = 0;
-	ping(1, COPY_HALTED, 0);
-	db.has_keeper = 1;
-	ping(3, COPY_HALTED, 0);
-	assert_int_equal(kills, 2);
+	ping(2, false);
+	ping(1, true);
+	ping(2, false);
+	assert_int_equal(ends, 0);
+	ping(1, false);
+	assert_int_equal(ends, 1);
+	ping(3, false);
+	assert_int_equal(ends, 2);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(only_a_stop_that_a_second_hang_holds_up_kills_the_package),
+		cmocka_unit_test(each_third_unread_ping_in_a_row_kills_the_keeper),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -320,14 +320,7 @@ static int work_out(struct change *change)
 	return 0;
 }
 
-static int committed(struct change *)
-{
-	asked.commits++;
-	return 0;
-}
-
-static const struct change_op plain_op = { "package-start", work_out, 1, NULL };
-static const struct change_op acting_op = { "package-start", work_out, 1, committed };
+static const struct change_op plain_op = { "package-start", work_out, 1 };
 
 /* The view changes while each part of a request is written. The log then shows `landed` receipts of the first part. */
 static void request_is_cut_off(const struct change_op *op, int parts, unsigned landed)
@@ -392,12 +385,6 @@ static void the_receipt_of_one_part_ends_no_request(void **)
 	assert_true(asked.workings == 3 && asked.was_repeated && asked.rc == 0);
 }
 
-static void a_receipt_does_not_stand_for_a_commit(void **)
-{
-	request_is_cut_off(&acting_op, 1, 2);
-	assert_true(asked.commits == 1 && asked.rc == 0);
-}
-
 /* The first `parts` workings change a value. The others find it in the mirror. */
 static int routine_work_out(struct change *change)
 {
@@ -410,7 +397,7 @@ static int routine_work_out(struct change *change)
 /* Did it end by a question to clusterd, and not by a write? */
 static int routine_is_checked(int failed_writes)
 {
-	static const struct change_op op = { "value-set", routine_work_out, 0, NULL };
+	static const struct change_op op = { "value-set", routine_work_out, 0 };
 	static const struct err late = { .rc = RC_TIMEOUT };
 	json_t *request = json_object();
 	struct rpc_call call = { .request = request };
@@ -442,12 +429,11 @@ static void lease_renew(int64_t for_ms)
 	json_decref(progress);
 }
 
-enum { START = 1, PROMOTE = 2, ATTACH = 4, GIVE_BACK = 8 };
+enum { START = 1, PROMOTE = 2, ATTACH = 4 };
 
 /* Try each, and return those that were carried out. */
 static unsigned ways_up(void)
 {
-	struct err err;
 	unsigned ways;
 
 	starts = 0;
@@ -459,17 +445,13 @@ static unsigned ways_up(void)
 	db->order.wanted = COPY_DETACHED;
 	machine_act(0, TURN_ATTACH, "");
 	ways |= db->order.wanted == COPY_RUNNING ? ATTACH : 0;
-	db->order.is_by_hand = 1;
-	db->order.epoch = 0;
-	if (machine_adopt(db, &err) == 0)
-		assert_int_equal(db->order.epoch, packaged.epoch);
-	return ways | (db->order.is_by_hand ? 0 : GIVE_BACK);
+	return ways;
 }
 
 static void nothing_goes_up_on_a_lease_that_has_run_out(void **)
 {
 	lease_renew(3600000);
-	assert_int_equal(ways_up(), START | PROMOTE | ATTACH | GIVE_BACK);
+	assert_int_equal(ways_up(), START | PROMOTE | ATTACH);
 	lease_renew(-1);
 	assert_int_equal(ways_up(), 0);
 }
@@ -654,9 +636,9 @@ static void nothing_starts_with_an_old_cluster_file(void **)
 {
 	lease_renew(3600000);
 	packaged.has_old_config = 1;
-	assert_int_equal(ways_up() & (START | GIVE_BACK), 0);
+	assert_int_equal(ways_up() & (START), 0);
 	packaged.has_old_config = 0;
-	assert_int_equal(ways_up(), START | PROMOTE | ATTACH | GIVE_BACK);
+	assert_int_equal(ways_up(), START | PROMOTE | ATTACH);
 }
 
 static int claims_a_start(void)
@@ -740,38 +722,13 @@ static void a_withdrawn_detach_counts_until_the_keeper_has_read_that(void **)
 	assert_false(fact.is_unleased);
 }
 
-static void no_copy_is_adopted_beside_cmmodnet(void **)
-{
-	char path[PATH_MAX];
-	struct err err;
-	int lock;
-
-	mkdir(keeper_path(path, "db", ""), 0700);
-	lease_renew(3600000);
-	order_put(COPY_RUNNING);
-	report_put(COPY_RUNNING);
-	lock = keeper_folder_lock("db", 0);
-	assert_int_equal(machine_adopt(db, &err), RC_BUSY);
-	assert_int_equal(keeper_file_put("db", "lasting", ""), 0);
-	close(lock);
-	assert_int_equal(machine_adopt(db, &err), RC_STATE);
-	assert_true(db->order.is_by_hand);
-	unlink(keeper_path(path, "db", "lasting"));
-	assert_int_equal(machine_adopt(db, &err), 0);
-}
-
 static void no_order_overwrites_a_stop_by_hand(void **)
 {
-	struct err err;
-
 	lease_renew(3600000);
 	order_put(COPY_HALTED);
 	report_put(COPY_DETACHED);
 	db->order = (struct keeper_order){ .wanted = COPY_DETACHED };
 	machine_act(0, TURN_ATTACH, "");
-	assert_int_equal(db->order.wanted, COPY_HALTED);
-	db->order.wanted = COPY_RUNNING;
-	assert_int_equal(machine_adopt(db, &err), RC_BUSY);
 	assert_int_equal(db->order.wanted, COPY_HALTED);
 	db->order.is_by_hand = 0;
 }
@@ -1084,7 +1041,6 @@ int main(void)
 		cmocka_unit_test(a_repeat_is_written_after_a_write_that_has_failed),
 		cmocka_unit_test(the_rest_of_a_write_may_be_committed_in_the_next_view),
 		cmocka_unit_test(the_receipt_of_one_part_ends_no_request),
-		cmocka_unit_test(a_receipt_does_not_stand_for_a_commit),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
 		cmocka_unit_test(the_first_order_tells_that_the_package_is_a_base),
 		cmocka_unit_test(the_lease_stays_until_the_log_knows_of_a_revoked_copy),
@@ -1101,7 +1057,6 @@ int main(void)
 		cmocka_unit_test(nothing_starts_by_a_turn_from_before_its_file),
 		cmocka_unit_test(nothing_starts_by_a_turn_from_before_a_claim),
 		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
-		cmocka_unit_test(no_copy_is_adopted_beside_cmmodnet),
 		cmocka_unit_test(no_order_overwrites_a_stop_by_hand),
 		cmocka_unit_test(a_failed_stop_by_hand_needs_a_new_word),
 		cmocka_unit_test(an_attach_is_answered_when_the_log_shows_the_detach),

@@ -699,18 +699,6 @@ static void copy_stays_detached_beside_an_unseen_one(void **)
 	assert_int_equal(report(COPY_DETACHED), TURN_ATTACH);
 }
 
-static void leftovers_count_beside_a_copy_of_an_earlier_boot(void **)
-{
-	copy->state = COPY_DETACHED;
-	fact->is_of_later_boot = 1;
-	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
-	fact->has_leftovers = 1;
-	fact->halt_failure = FAILURE_HALT;
-	assert_int_equal(report(COPY_HALTED), TURN_FORGET);
-	assert_true(copy->state == COPY_DETACHED && copy->is_unseen);
-	assert_true(copy->has_leftovers && !flags->is_enabled);
-}
-
 /* An address has its own proof, so its package does not wait for that of the node. */
 static void leftovers_count_on_a_lost_copy_too(void **)
 {
@@ -859,7 +847,6 @@ int main(void)
 		cmocka_unit_test_setup(a_lack_without_its_base_resets_no_node, begin),
 		cmocka_unit_test_setup(nothing_starts_on_a_copy_that_is_unseen_or_by_hand, begin),
 		cmocka_unit_test_setup(copy_stays_detached_beside_an_unseen_one, begin),
-		cmocka_unit_test_setup(leftovers_count_beside_a_copy_of_an_earlier_boot, begin),
 		cmocka_unit_test_setup(leftovers_count_on_a_lost_copy_too, begin),
 		cmocka_unit_test_setup(the_loss_of_a_base_excuses_no_leftovers, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),

@@ -46,12 +46,6 @@ lockd_stalls() {
 	run ! has_said 'has failed|resets itself|did not stop'
 }
 
-@test "nor is it for a keeper that has missed the request to end" {
-	db_on_a
-	lockd_stalls 1
-	run ! has_said 'db: its command is being killed'
-}
-
 @test "nor if lockd has killed the service, and the halt script runs to its end" {
 	printf '#!/bin/sh\n[ "$1" != stop ] || { sleep 1; touch %s/stopped; }\n' "$PWD" >script
 	chmod +x script
@@ -136,17 +130,11 @@ lockd_stalls() {
 	eventually package_is b web '.on == ["a"]'
 	op a package-set 'name: "web", enabled: false, nodes: ["b"]'
 	op a package-set 'name: "web", enabled: false, nodes: ["c"]'
-	package hand 'auto_run no'
-	on a "$HOLDFAST_BUILD/tests/keeper_ask" start hand running by_hand=1 <hand.conf
-	eventually package_is a hand '.state == "detached"'
-	op a package-adopt 'name: "hand"' >adoption || true
 	run op a package-here 'name: "web"'
 	for n in {1..16}; do nodes ask a detach "\"name\":\"other$n\""; done
 	wait "${others[@]}"
 	runs_on a web
-	eventually on a holdfast package give-back --stop hand
 	[[ $output == *'"state":"halted"'* ]]
-	grep 'this node has no lease' adoption
 }
 
 @test "an agent that must set an attribute stops without quorum, and the log learns of it later" {

@@ -57,14 +57,6 @@ is_refused() { noted 'lacks its key here'; }
 	nothing_is_lost b
 }
 
-@test "a twin that the planner knows still gets its try when the holder dies" {
-	runs_beside_twin
-	eventually lacks_disk b
-	nodes power off a
-	is_refused
-	story_is 'a starts'
-}
-
 @test "an old key on a twin does not count" {
 	twins db other
 	nodes power off a
@@ -86,92 +78,6 @@ is_refused() { noted 'lacks its key here'; }
 	run ! on b holdfast package break-glass -y db </dev/null
 	[[ $output == *'may be copies'* ]]
 	story_is 'a starts'
-}
-
-@test "break-glass looks at the disks again after its question" {
-	twins db db
-	SOURCE=/run/name db_add
-	runs_on a
-	on a cmhaltcl -f
-	{ asked 'this risk' && on b ln -sfn shared/other /run/name && echo y; } |
-		typed_into b 'holdfast package break-glass db'
-	grep 'lockd cannot tell.*(a guarded disk is away' said
-}
-
-@test "nor does the word for disks that lockd could not tell overrule a twin that it finds later" {
-	runs_beside_twin
-	on a cmhaltcl -f
-	nodes stop b lockd
-	{ asked 'this risk' && echo y && asked 'same disks' && nodes start b lockd && eventually has_no_keys b && echo 'same disks'; } |
-		typed_into b 'holdfast package break-glass db'
-	grep 'lacks its key here' said
-}
-
-@test "S1: break-glass takes a lock that it cannot read for none that was never held" {
-	cluster 2 --packages --shared db --lock tgtd --watchdog 60
-	db_add
-	runs_on a
-	on a cmhaltcl -f
-	nodes away lock b
-	run ! on b holdfast package break-glass -y db </dev/null
-	[[ $output == *'lockd cannot tell'*'may be copies'* ]]
-	story_is 'a starts'
-}
-
-@test "a twin is refused as soon as GUARDED_DISK_TRUST_ID is taken back" {
-	twins db other '1a GUARDED_DISK_TRUST_ID yes'
-	SOURCE=/run/name db_add
-	runs_on a
-	must a apply "\"text\":$(sed /TRUST_ID/d new.conf | jq -Rs .)"
-	eventually has_no_keys b
-	nodes power off a
-	is_refused
-	story_is 'a starts'
-}
-
-@test "a twin is refused as the second disk too, also by hand without lockd" {
-	cluster 2 --packages --shared db --shared other --shared third --watchdog 5 --set 'MEMBER_TIMEOUT 5s'
-	nodes room tgtadm --lld iscsi --tid 252 --mode logicalunit --op update --lun 4 --params 'scsi_id=IET     00fc0003,scsi_sn=beaf2523'
-	on a ln -s shared/other /run/name
-	on b ln -s shared/third /run/name
-	must a apply "\"text\":$(sed '/GUARDED_DISK third/d; s|GUARDED_DISK other.*|GUARDED_DISK db /run/name|' "$NODES/cluster.conf" | jq -Rs .)"
-	eventually guards_name a
-	eventually guards_name b
-	db_add
-	runs_on a
-	on a holdfast package stop db
-	eventually lock_is_refused b 'lacks its key here'
-	on a cmhaltcl -f
-	nodes stop b lockd
-	run ! on b holdfast package break-glass -y db <<<'same disks'
-	[[ $output == *'lockd cannot tell'*'/run/name: shows no key'* ]]
-}
-
-@test "the last holder is refused on a twin too" {
-	twins db db
-	eventually on a holdfast lock run --wait 5 db -- true
-	on a ln -sfn shared/other /run/name
-	nodes restart a lockd
-	eventually lock_is_refused a 'lacks its key here'
-	on b holdfast lock run --wait 5 db -- true
-}
-
-@test "break-glass is refused on a twin, and no failback after give-back reaches one" {
-	twins other db
-	eventually on b holdfast lock run --wait 5 db -- true
-	SOURCE=/run/name db_add 'failback_policy automatic'
-	runs_on b
-	on a cmhaltcl -f
-	run ! on a holdfast package break-glass -y db
-	[[ $output == *'lacks its key here'*--trust-disks* ]]
-	on b holdfast package break-glass -y db
-	on a cmruncl
-	eventually on b holdfast package give-back -t 30 db
-	on b holdfast package stop db
-	on b holdfast package start db || true
-	runs_on b
-	run ! grep 'a starts' story
-	nothing_is_lost b
 }
 
 # ---- the right disk looks like a twin ----
@@ -202,7 +108,7 @@ stopped_and_keyless() {
 	nothing_is_lost b
 }
 
-@test "or GUARDED_DISK_TRUST_ID, also if that comes afterwards" {
+@test "GUARDED_DISK_TRUST_ID accepts a target that has lost its keys" {
 	stopped_and_keyless
 	eventually has_no_keys a
 	must a apply "\"text\":$(sed '1a GUARDED_DISK_TRUST_ID yes' "$NODES/cluster.conf" | jq -Rs .)"
@@ -212,7 +118,7 @@ stopped_and_keyless() {
 	runs_on b
 }
 
-@test "or by hand --trust-disks" {
+@test "break-glass --trust-disks accepts a target that has lost its keys" {
 	stopped_and_keyless
 	on a cmhaltcl -f
 	run ! on b holdfast package break-glass -y db
@@ -231,13 +137,4 @@ stopped_and_keyless() {
 	nodes power off a b
 	nodes power on a b
 	eventually db_says a '.state == "running"'
-}
-
-@test "a first take that fails asks no key of the next" {
-	two_disks
-	named db db
-	on a holdfast pr register /run/name --key 0x77
-	eventually lock_is_refused a 'another lock, cluster or program'
-	keys_are_lost
-	on b holdfast lock run --wait 5 db -- true
 }

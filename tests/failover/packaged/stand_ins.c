@@ -100,23 +100,19 @@ enum copy_state copy_state_of(unsigned p, unsigned n)
 	return packaged.world.states[p].copies[n].state;
 }
 
-int hands_enter(struct plan_world *)
+bool hands_enter(struct plan_world *)
 {
 	return 1;
 }
 
-int hands_are_current(void)
+bool hands_are_current(void)
 {
 	return !has_new_claim;
 }
 
-int hands_boots_out(struct bytes_out *, const struct plan_world *)
+bool hands_doubts_out(struct bytes_out *)
 {
 	return 1;
-}
-
-void hands_fact(unsigned, struct turn_fact *)
-{
 }
 
 const char *hands_wait(void)

@@ -9,7 +9,7 @@
 
 /* The last request. */
 extern struct asked {
-	int rc, parts, workings, was_repeated, commits, checks;
+	int rc, parts, workings, was_repeated, checks;
 	uint64_t receipt, receipt_in_log;
 	unsigned landed; /* so many of its receipts */
 } asked;
