@@ -73,9 +73,7 @@ static int leftovers_count(const struct package *package, struct package_state *
 
 static int is_fatal(const struct package *package, const struct turn_fact *fact)
 {
-	const uint8_t failure = fact->is_baseless || fact->is_spared || fact->has_inner_lock
-					? FAILURE_NONE
-					: fact->failure;
+	const uint8_t failure = fact->is_baseless || fact->is_spared ? FAILURE_NONE : fact->failure;
 	const uint8_t halt_failure = fact->is_halt_spared ? FAILURE_NONE : fact->halt_failure;
 
 	/* The operator has seen that failure, perhaps long ago. */

@@ -32,7 +32,6 @@ struct turn_fact {
 	uint8_t is_baseless;   /* a package that it needs has stopped first */
 	uint8_t is_spared; /* its failure costs no node: it came in maintenance or before its keeper, or a base is in doubt */
 	uint8_t is_halt_spared; /* nor does that of its halt, which came in maintenance or after that */
-	uint8_t has_inner_lock; /* S8: its failure costs no node, for the lack of that lock may be the cause */
 	uint8_t wants_cycle; /* an agent or a unit of it restarts once its dependants have stopped */
 	uint8_t is_forgiven; /* failure_window has passed */
 	bool may_retry;	     /* plan_retry_pause_ms() has passed since it last ran anywhere */

@@ -7,7 +7,6 @@
  *  2. A stop without the disk may hang. After disk_timeout more the copy is diskless: its keeper hurries through the
  *     means that it has (keeper_core_halt.c).
  */
-#include "failover/client/awake_io.h"
 #include "failover/daemon/packaged.h"
 
 static int is_missed(const struct package *package)
@@ -25,14 +24,14 @@ static int is_reached_elsewhere(unsigned p)
 	return 0;
 }
 
-/* Has it been true for so long, without a break? Nobody has seen the disk while this node stood still. */
+/* Has it been true for so long, without a break? */
 static int has_lasted(mono_t *since, int is_true, uint32_t ms)
 {
 	if (!is_true)
 		since->ns = 0;
 	else if (!since->ns)
-		*since = awake_now();
-	return is_true && turn_is_due_awake(mono_add_ms(*since, ms));
+		*since = clock_now();
+	return is_true && turn_is_due(mono_add_ms(*since, ms));
 }
 
 int disk_loss_is_in_doubt(unsigned p)

@@ -12,7 +12,6 @@
 
 #include "base/timing_cluster.h"
 #include "cluster/client/clusterd_client_io.h"
-#include "failover/client/awake_io.h"
 #include "failover/client/copy_text_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
@@ -156,7 +155,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 				       mono_add_ms(local->failed_at, package->failure_window_ms)),
 		.may_retry = retry_is_due(p, local),
 		.lacks = lacks_disk(package, local) ? FAILURE_DISK : FAILURE_NONE,
-		.is_overdue = (uint8_t)mono_reached(awake_now(), local->overdue_at),
+		.is_overdue = (uint8_t)mono_reached(clock_now(), local->overdue_at),
 		.must_rest = !turn_is_due(mono_add_ms(local->failed_at, REST_MS)),
 	};
 	if (fact->state == COPY_DETACHED)
@@ -180,7 +179,6 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 	fact->halt_failure = (uint8_t)local->report.halt_failure;
 	fact->is_spared = (uint8_t)local->report.is_spared;
 	fact->is_halt_spared = (uint8_t)local->report.is_halt_spared;
-	fact->has_inner_lock = (uint8_t)local->report.has_inner_lock;
 	fact->fails_fast = (uint8_t)local->report.fails_fast;
 }
 

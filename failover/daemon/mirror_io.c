@@ -221,7 +221,6 @@ static void slot_take(unsigned p)
 
 		packaged.world.packages[p] = package;
 		local->was_sound = 0;
-		bares_outdate(p);
 		/* It would tell how a removed package of this name has ended. */
 		if (is_new && !local->has_keeper)
 			local->report.text[0] = '\0';

@@ -143,7 +143,6 @@ static void settle(uv_prepare_t *)
 	mirror_settle();
 	crashes_settle();
 	drop_ins_settle();
-	bares_settle();
 	machine_settle();
 	turn_settle();
 	machine_settle();

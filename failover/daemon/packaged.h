@@ -135,10 +135,10 @@ struct local {
 	mono_t failed_at, revive_at;
 	mono_t down_since;	  /* it has failed here, and runs nowhere; 0: that is not so */
 	unsigned failures_in_row; /* each within PACKAGE_FAILURE_WINDOW_MS of the one before */
-	mono_t overdue_at;	  /* by awake_now() */
+	mono_t overdue_at;	  /* the end of successor_halt_timeout */
 	mono_t unread_since,
 		read_at; /* of its order or report, and the next try; 0: both were read */
-	mono_t missed_since, halting_since; /* of disk_loss_io.c, by awake_now(); 0: not begun */
+	mono_t missed_since, halting_since; /* of disk_loss_io.c; 0: not begun */
 	uv_work_t killing;
 	int is_killed;
 	int is_misfit;	       /* it stays detached, and that was told */
@@ -277,9 +277,6 @@ uint16_t turn_waiting(void);
 /* Has the moment come? If not, there will be a turn then. */
 int turn_is_due(mono_t when);
 
-/* The same for a moment of awake_now(). */
-int turn_is_due_awake(mono_t when);
-
 /* A request, worked out on a copy of the world. That is repeated until its write goes through. */
 struct change {
 	const json_t *request;
@@ -413,12 +410,6 @@ void drop_ins_settle(void);
 
 /* Must its start wait? Until systemd has reloaded, its units could pull in those of other packages. */
 int drop_ins_delay(const struct package *package);
-
-/* ---- bare_io.c ---- */
-
-/* The package in this slot is new, or has changed. */
-void bares_outdate(unsigned p);
-void bares_settle(void);
 
 /* ---- log_read_io.c ---- */
 

@@ -12,7 +12,6 @@
  *  4. With the first alone the rest may still be committed. The request fails once another write has followed that version.
  */
 #include "base/crc32c.h"
-#include "failover/client/awake_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/machine.h"
 
@@ -88,14 +87,6 @@ int turn_is_due(mono_t when)
 	if (is_due(when))
 		return 1;
 	turn_at = mono_min(turn_at, when);
-	return 0;
-}
-
-int turn_is_due_awake(mono_t when)
-{
-	if (mono_reached(awake_now(), when))
-		return 1;
-	turn_at = mono_min(turn_at, mono_add_ms(clock_now(), AWAKE_TICK_MS));
 	return 0;
 }
 
@@ -248,8 +239,10 @@ static void overdue_watch(const struct plan *plan)
 			continue;
 		}
 		if (mono_is_never(local->overdue_at))
-			local->overdue_at = awake_after(package->successor_halt_ms);
-		turn_at = mono_min(turn_at, mono_add_ms(clock_now(), AWAKE_TICK_MS));
+			local->overdue_at = mono_add_ms(clock_now(), package->successor_halt_ms);
+		/* The facts of this turn are older, so even a timeout of 0 needs another turn. */
+		if (!turn.facts[p].is_overdue)
+			turn_at = mono_min(turn_at, local->overdue_at);
 	}
 }
 

@@ -40,15 +40,6 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	runs_on a later
 }
 
-@test "S11: a standby closes the empty mount points of a disk, though the package has never run there" {
-	on b sh -ec 'mkdir -p /run/bare/full /run/bare/mounted; touch /run/bare/full/file; mount -t tmpfs admin /run/bare/mounted'
-	package idle 'auto_run no' 'fs_name /dev/idle1' 'fs_directory /run/bare/full' 'fs_name /dev/idle2' 'fs_directory /run/bare/mounted' \
-		'fs_name /dev/idle3' 'fs_directory /run/bare/full/inner' 'fs_name /dev/idle4' 'fs_directory /run/bare/new'
-	is_closed() { on b lsattr -d /run/bare/new | grep -q '^-*i'; }
-	eventually is_closed
-	on b sh -ec 'touch /run/bare/full/more /run/bare/mounted/file; test ! -e /run/bare/full/inner; umount /run/bare/mounted'
-}
-
 @test "S11: a running package keeps the options by which its mount shows others" {
 	mkdir -p source
 	package view "fs_name $PWD/source" 'fs_directory /run/view' 'fs_mount_opt "-o rbind"'

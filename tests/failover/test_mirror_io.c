@@ -45,9 +45,6 @@ int is_due(mono_t when)
 {
 	return 1;
 }
-void bares_outdate(unsigned p)
-{
-}
 void drop_ins_outdate(void)
 {
 }

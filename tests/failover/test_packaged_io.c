@@ -871,10 +871,8 @@ static void a_lost_disk_counts_while_another_node_has_it(void **)
 	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "");
 	other->lacks = FAILURE_NONE;
 	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "");
-	/* Half of the time is left, and a pause takes none of it. */
+	/* Half of the time is left. */
 	assert_string_equal(disk_loss_after(ms / 2, COPY_RUNNING), "");
-	clock_sleep_until(mono_add_ms(clock_now(), ms));
-	assert_string_equal(disk_loss_after(0, COPY_RUNNING), "");
 	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "lacks");
 	assert_string_equal(disk_loss_after(ms, COPY_HALTING), "lacks");
 	assert_string_equal(disk_loss_after(ms, COPY_HALTING), "diskless");
