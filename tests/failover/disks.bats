@@ -211,7 +211,7 @@ load disks
 	for _ in 1 2 3 4 5; do sleep 0.2 && holds_lock b; done
 	on b sh -c 'kill -CONT $(pidof holdfast-keeper packaged)'
 	noted 'won in term 3; proof: release'
-	noted 'true waits for proof that the former node runs nothing'
+	noted 'true waits for proof that the previous node runs nothing'
 	# The next lockd cannot tell what the disk can do.
 	mv plain away
 	nodes restart a lockd

@@ -263,7 +263,7 @@ db_with_bad_stop() {
 	on a cmruncl
 	whole a b
 	eventually package_is a db '.status == "halting"'
-	on a holdfast package list | grep 'has failed or halts by hand on a'
+	on a holdfast package list | grep 'has failed or is stopping, and was started by hand on a'
 	run on a holdfast package give-back db
 	on a holdfast package give-back --stop db
 	[[ $status == 1 && $output == *'has failed by hand on a'*'--stop'* ]]
@@ -416,7 +416,7 @@ db_with_bad_stop() {
 	nodes kill b packaged
 	nodes start b packaged
 	eventually op b package-start 'name: "web", nodes: ["b"]'
-	run eventually has_said 'nothing starts on b: a cannot tell what runs there by hand'
+	run eventually has_said 'nothing starts on b: a cannot list the packages that were started there by hand'
 	{ op b packages && op b package-plan && op b package-why 'name: "web"'; } >answers || true
 	rm "$folder"
 	mv "$folder.away" "$folder"
@@ -488,7 +488,7 @@ a_must_wait_for_b() {
 	whole a b
 	eventually package_is b db '.nodes[0].unseen'
 	on b holdfast package why db | grep 'holdfast package forget'
-	on b holdfast package list db | grep ' unknown .*a has come back without it; see holdfast package forget'
+	on b holdfast package list db | grep ' unknown .*before a rebooted; to confirm its end: holdfast package forget'
 	on b holdfast status | tr -s ' \n' ' ' | grep 'holdfast package forget db a'
 	on a holdfast package attach 2>&1 | grep 'holdfast package forget db a'
 	run ! on b holdfast package forget db a <<<yes

@@ -192,7 +192,7 @@ stopped_and_keyless() {
 	eventually status_says a 'holdfast lock break db'
 	run ! on a holdfast package start db
 	[[ $output == *'holdfast lock break db'* ]]
-	[[ $(on a holdfast package why db) == *'its lock could not be had on a; see holdfast package log -n a db'* ]]
+	[[ $(on a holdfast package why db) == *'it could not acquire its lock on a; see holdfast package log -n a db'* ]]
 	[[ $(on a holdfast package log -n a db) == *'holdfast lock break db'* ]]
 	on a holdfast lock break db
 	on a holdfast package start db -n a
