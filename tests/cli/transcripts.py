@@ -121,7 +121,9 @@ def transcript_run(text, statuses, show):
     for (node, line, quoted), command in zip(steps, commands):
         text += f"{node}$ {line}\n"
         if quoted:
-            shown = subprocess.run(["bash", "-c", show], input=for_reader(command.output),
+            # Whether a wait is long enough to be reported depends on the load of the host.
+            output = re.sub(r".*: waiting for .* \(up to .*\n", "", command.output)
+            shown = subprocess.run(["bash", "-c", show], input=for_reader(output),
                                    stdout=subprocess.PIPE, text=True, check=True).stdout
             if not shown.strip():
                 sys.exit(f"the page quotes output, but there is none of: {line}")
