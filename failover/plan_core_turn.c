@@ -186,9 +186,8 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 		copy->failures = 0;
 	/* S12: this machine has rebooted, or it is a clone and the original runs on. Only an operator knows which. */
 	copy->is_unseen = copy->state == COPY_DETACHED && !fact->has_keeper;
-	/* S11: his word on the earlier boot does not cover what this one has left. */
 	if (copy->is_unseen)
-		return leftovers_count(package, state, copy, fact) ? TURN_FORGET : TURN_NOTHING;
+		return TURN_NOTHING;
 	if (fact->state == COPY_DETACHED || (fact->is_by_hand && fact->state))
 		return detached_report(copy, turn, fact, world->nodes[turn->self].state,
 				       is_displaced(package, state));

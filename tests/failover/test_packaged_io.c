@@ -105,6 +105,20 @@ static void an_order_that_cannot_be_read_is_no_halt(void **)
 	assert_false(machine_is_unsure());
 }
 
+static void a_report_that_was_removed_is_no_halt(void **)
+{
+	char path[PATH_MAX];
+
+	order_put(COPY_RUNNING);
+	report_put(COPY_RUNNING);
+	assert_int_equal(unlink(keeper_path(path, "db", "report")), 0);
+	machine_read("db");
+	assert_int_equal(state_told(), COPY_RUNNING);
+	assert_true(machine_is_unsure());
+	report_put(COPY_RUNNING);
+	assert_false(machine_is_unsure());
+}
+
 static void the_claim_of_a_start_by_hand_is_no_package(void **)
 {
 	char path[PATH_MAX];
@@ -1023,6 +1037,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_copy_stops_though_clusterd_has_never_answered),
 		cmocka_unit_test(an_order_that_cannot_be_read_is_no_halt),
+		cmocka_unit_test(a_report_that_was_removed_is_no_halt),
 		cmocka_unit_test(the_claim_of_a_start_by_hand_is_no_package),
 		cmocka_unit_test(claims_on_one_machine_exclude_each_other),
 		cmocka_unit_test(a_copy_is_halting_while_its_keeper_lives),
