@@ -31,6 +31,7 @@ struct peer {
 	bool owes_doubt;   /* the log has yet to take it */
 	bool was_doubted;  /* by the log, at the last turn */
 	bool has_warned;
+	char unknown[PACKAGE_NAME_BYTES]; /* unknown_instance() when the answer came; "": none */
 	uint32_t incarnation;
 	mono_t ask_at, give_up_at;
 	mono_t warn_at; /* 0: the node holds up nothing */
@@ -54,6 +55,27 @@ static bool list_has(const json_t *answer, const char *list, const char *name)
 			return true;
 	}
 	return false;
+}
+
+/* An instance whose configuration the log lacks may use what any package uses. nullptr: none. */
+static const char *unknown_instance(const json_t *answer)
+{
+	const char *name;
+	struct err ignored;
+	json_t *item;
+	size_t i;
+
+	json_object_foreach (json_object_get(answer, "checksums"), name, item) {
+		const int p = mirror_find(name, &ignored);
+
+		if (p < 0 || json_integer_value(item) != mirror_sum((unsigned)p))
+			return name;
+	}
+	json_array_foreach (json_object_get(answer, "detached"), i, item) {
+		if (json_is_string(item) && mirror_find(json_string_value(item), &ignored) < 0)
+			return json_string_value(item);
+	}
+	return nullptr;
 }
 
 /* ---- asking ---- */
@@ -81,6 +103,7 @@ static void replied(void *context, const json_t *answer, const struct err *err)
 	if (!err) {
 		json_decref(peer->answer);
 		peer->answer = json_deep_copy(answer);
+		snprintf(peer->unknown, sizeof peer->unknown, "%s", unknown_instance(answer) ?: "");
 	}
 }
 
@@ -107,6 +130,7 @@ static void survey_begin(void)
 	survey.claims = keepers_claims();
 	FOR_EACH_NAMED_NODE (n) {
 		json_object_clear(survey.peers[n].answer);
+		survey.peers[n].unknown[0] = '\0';
 		survey.peers[n].incarnation = packaged.incarnations[n];
 		reply_expire(&survey.peers[n]);
 	}
@@ -126,27 +150,6 @@ static bool logs_itself(unsigned n)
 
 /* ---- doubts ---- */
 
-/* An instance whose configuration the log lacks may use what any package uses. nullptr: none. */
-static const char *unknown_instance(const json_t *answer)
-{
-	const char *name;
-	struct err ignored;
-	json_t *item;
-	size_t i;
-
-	json_object_foreach (json_object_get(answer, "checksums"), name, item) {
-		const int p = mirror_find(name, &ignored);
-
-		if (p < 0 || json_integer_value(item) != mirror_sum((unsigned)p))
-			return name;
-	}
-	json_array_foreach (json_object_get(answer, "detached"), i, item) {
-		if (json_is_string(item) && mirror_find(json_string_value(item), &ignored) < 0)
-			return json_string_value(item);
-	}
-	return nullptr;
-}
-
 [[gnu::format(printf, 1, 2)]] static const char *text_of(const char *format, ...)
 {
 	static char text[DAEMON_TEXT_BYTES];
@@ -162,7 +165,7 @@ static const char *unknown_instance(const json_t *answer)
 static const char *reply_doubt(unsigned n)
 {
 	const struct peer *peer = &survey.peers[n];
-	const char *unknown = unknown_instance(peer->answer), *node = node_name(n);
+	const char *unknown = peer->unknown, *node = node_name(n);
 	const json_t *unclean = json_array_get(json_object_get(peer->answer, "leftovers"), 0);
 
 	if (peer->err.rc == RC_STATE)
@@ -171,7 +174,7 @@ static const char *reply_doubt(unsigned n)
 			       node, peer->err.text);
 	if (peer->err.rc)
 		return nullptr;
-	if (unknown)
+	if (unknown[0])
 		return text_of(
 			"package %s %s on %s, from a file that the cluster does not have; there: "
 			"holdfast package give-back --stop %s",
@@ -362,7 +365,8 @@ static bool peer_settle(struct plan_world *world, unsigned n)
 	}
 	doubt_follow(n);
 	is_clean = running_enter(world, n) && has_clean_answer(n);
-	is_needed = must_answer(n) || n == packaged.self || is_doubted(n);
+	is_needed = peer->err.rc == RC_BUSY || must_answer(n) || n == packaged.self ||
+		    is_doubted(n);
 	/* A silent node is asked too: its clusterd may return without joining. */
 	if (!is_clean)
 		peer_ask(n);

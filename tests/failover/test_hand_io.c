@@ -68,9 +68,11 @@ int mirror_find(const char *name, struct err *)
 	return strcmp(name, db.name) == 0 ? 0 : RC_CONFIG;
 }
 
+static uint32_t logged_sum;
+
 uint32_t mirror_sum(unsigned)
 {
-	return 7;
+	return logged_sum;
 }
 
 int mirror_doubt_out(struct bytes_out *, unsigned node, bool is_doubted)
@@ -135,6 +137,7 @@ static int membership_begin(void **)
 		b_answers("{}");
 		turn_take();
 	}
+	logged_sum = 7;
 	packaged = (struct packaged){ .self = A,
 				      .since = packaged.since + 1,
 				      .incarnations[A] = 1,
@@ -268,6 +271,15 @@ static void an_old_record_stops_no_instance_that_runs_elsewhere(void **)
 	assert_int_equal(db_on_b->state, COPY_HALTED);
 }
 
+/* The instance may have been given back long ago, and its node may be off. */
+static void a_later_apply_makes_no_doubt_of_an_old_answer(void **)
+{
+	b_answers(RUNS_DB);
+	assert_true(turn_take());
+	logged_sum++;
+	assert_true(turn_take());
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, membership_begin)
 
 int main(void)
@@ -282,6 +294,7 @@ int main(void)
 		TEST(s5_a_claim_on_this_machine_brings_new_questions),
 		TEST(s5_a_member_logs_its_own_instance_unless_it_goes),
 		TEST(an_old_record_stops_no_instance_that_runs_elsewhere),
+		TEST(a_later_apply_makes_no_doubt_of_an_old_answer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
