@@ -20,6 +20,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mount.h>
+#include <sys/param.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
@@ -29,15 +30,11 @@
 #include "host/clock.h"
 #include "host/file.h"
 #include "host/machine.h"
-#include "host/process.h"
 
 #define NAME_HEAD "lock."
 #define NAME_LENGTH (sizeof NAME_HEAD - 1 + 16)
 #define INNER "/all/"
 #define NOTE "user.holdfast.lock"
-#define NOTE_DOOM "user.holdfast.doom"
-#define NOTE_RECALL "user.holdfast.recall"
-#define NOTE_LOCK_USE "user.holdfast.excuse"
 #define NOTE_OWNER "user.holdfast.owner"
 #define NOTE_PATH "user.holdfast.v2"
 
@@ -268,65 +265,6 @@ int group_is_owned(pid_t pid, const char *except)
 	return noted_find(own, NOTE_OWNER, outer) && strncmp(own, except, strlen(except)) != 0;
 }
 
-int group_doom_set(const char *name, const char *why)
-{
-	return note_set(name, NOTE_DOOM, why, 0);
-}
-
-int group_is_doomed(const char *name, char *why, size_t size)
-{
-	return note_get(name, NOTE_DOOM, why, size) == 0;
-}
-
-int group_recall_allow(const char *name)
-{
-	const int rc = note_set(name, NOTE_RECALL, "none", XATTR_CREATE);
-
-	return rc == -EEXIST ? 0 : rc;
-}
-
-void group_recall_forbid(const char *name)
-{
-	note_remove(name, NOTE_RECALL);
-}
-
-/* The note goes to this group, or to one around it, if a keeper watches that. Returns whether it was set. */
-static int keeper_tell(const char *name, const char *key, const char *text, int flags)
-{
-	char outer[GROUP_NAME_BYTES];
-
-	return noted_find(name, NOTE_RECALL, outer) && note_set(outer, key, text, flags) == 0;
-}
-
-void group_lock_use_tell(void)
-{
-	char inner[GROUP_NAME_BYTES];
-	struct err ignored;
-
-	if (group_is_inside(0) && group_begin(&ignored) == 0 &&
-	    group_name_new(inner, &ignored) == 0)
-		keeper_tell(inner, NOTE_LOCK_USE, "lock", 0);
-}
-
-int group_has_lock_use(const char *name)
-{
-	char word[16];
-
-	return note_get(name, NOTE_LOCK_USE, word, sizeof word) == 0;
-}
-
-int group_recall(const char *name, const char *why)
-{
-	return keeper_tell(name, NOTE_RECALL, why, XATTR_REPLACE);
-}
-
-int group_is_recalled(const char *name, const char *why)
-{
-	char text[16];
-
-	return note_get(name, NOTE_RECALL, text, sizeof text) == 0 && strcmp(text, why) == 0;
-}
-
 /* ---- making one ---- */
 
 int group_name_ok(const char *name)
@@ -445,8 +383,8 @@ int group_hold(const char *name)
 
 struct members {
 	pid_t *pids; /* in ascending order */
-	size_t count;
-	int is_unread; /* the group may have more */
+	size_t count, room;
+	bool is_unread; /* the group may have more */
 };
 
 static int by_number(const void *a, const void *b)
@@ -483,50 +421,45 @@ static int foreign_each(int parent, const char *path, unsigned depth,
 	return is_whole;
 }
 
-struct reading {
-	const char *what;
-	struct members members;
-	size_t room;
-};
-
-static void members_add(int parent, const char *folder, void *context)
+/* Append the processes of one cgroup directory to the struct members in `context`. */
+static void members_add(int parent, const char *directory, void *context)
 {
-	struct reading *reading = context;
-	struct members *members = &reading->members;
+	struct members *members = context;
 	char path[GROUP_NAME_BYTES + 32], line[32];
-	FILE *file;
-	int fd;
 
-	snprintf(path, sizeof path, "%s/%s", folder, reading->what);
-	fd = openat(parent, path, O_RDONLY | O_CLOEXEC);
-	file = fd < 0 ? NULL : fdopen(fd, "r");
-	members->is_unread |= !file && errno != ENOENT && errno != ENODEV;
-	while (file && fgets(line, sizeof line, file)) {
-		if (members->count == reading->room) {
-			reading->room = reading->room ? 2 * reading->room : 64;
-			members->pids = reallocarray(members->pids, reading->room, sizeof(pid_t));
+	snprintf(path, sizeof path, "%s/cgroup.procs", directory);
+	const int fd = openat(parent, path, O_RDONLY | O_CLOEXEC);
+	FILE *file = fd < 0 ? nullptr : fdopen(fd, "r");
+
+	if (!file) {
+		members->is_unread |= errno != ENOENT && errno != ENODEV;
+		return;
+	}
+	while (fgets(line, sizeof line, file)) {
+		if (members->count == members->room) {
+			members->room = members->room ? 2 * members->room : 64;
+			members->pids = reallocarray(members->pids, members->room, sizeof(pid_t));
 			if (!members->pids)
 				abort();
 		}
-		members->pids[members->count++] = (pid_t)strtol(line, NULL, 10);
+		members->pids[members->count++] = (pid_t)strtol(line, nullptr, 10);
 	}
-	if (file)
-		fclose(file);
+	fclose(file);
 }
 
-/* `what`: "cgroup.procs", or "tasks" for the threads. What is past its exit is in neither. */
-static struct members members_read(const char *name, const char *what)
+/* A process that is exiting is not listed any more. The caller frees `pids`. */
+static struct members members_read(const char *name)
 {
-	struct reading reading = { .what = what };
+	struct members members = {};
 	char path[GROUP_NAME_BYTES + 8];
 
 	snprintf(path, sizeof path, "%s/all", name);
-	members_add(hierarchy, path, &reading);
-	if (!foreign_each(hierarchy, path, 0, members_add, &reading))
-		reading.members.is_unread = 1;
-	if (reading.members.count)
-		qsort(reading.members.pids, reading.members.count, sizeof(pid_t), by_number);
-	return reading.members;
+	members_add(hierarchy, path, &members);
+	if (!foreign_each(hierarchy, path, 0, members_add, &members))
+		members.is_unread = true;
+	if (members.count)
+		qsort(members.pids, members.count, sizeof(pid_t), by_number);
+	return members;
 }
 
 static int is_among(const struct members *members, pid_t pid)
@@ -548,50 +481,39 @@ static int would_kill_child(pid_t pid)
 	return file_read(path, text, sizeof text) > 0;
 }
 
-/* A pid may have been reused. So each process is opened first, and then looked up in the group
- * again. If it still lives then, the pid was its own. The signalled ones move to the front; returns
- * their number. */
-static size_t some_signal(const char *name, pid_t *pids, size_t count, int signal)
+/* A pid may be reused at any moment. So open each process first, and signal it only if the group still lists its pid. */
+static void batch_signal(const char *name, const pid_t *pids, size_t count, int signal)
 {
-	struct members now;
 	int fds[AT_ONCE];
-	size_t told = 0;
 
 	for (size_t i = 0; i < count; i++)
 		fds[i] = pidfd_open(pids[i], 0);
-	now = members_read(name, "cgroup.procs");
+	const struct members now = members_read(name);
+
 	for (size_t i = 0; i < count; i++) {
 		if (fds[i] < 0)
 			continue;
-		if (is_among(&now, pids[i]) && !(signal == SIGTERM && would_kill_child(pids[i])) &&
-		    pidfd_send_signal(fds[i], signal, NULL, 0) == 0)
-			pids[told++] = pids[i];
+		if (is_among(&now, pids[i]) && !(signal == SIGTERM && would_kill_child(pids[i])))
+			pidfd_send_signal(fds[i], signal, nullptr, 0);
 		close(fds[i]);
 	}
 	free(now.pids);
-	return told;
 }
 
-/* Returns those that got it. */
-static struct members all_signal(const char *name, int signal)
+/* Returns whether the group had a process, or could not be read. */
+static bool members_signal(const char *name, int signal)
 {
-	struct members all = members_read(name, "cgroup.procs");
-	size_t told = 0;
+	const struct members all = members_read(name);
 
-	for (size_t i = 0; i < all.count; i += AT_ONCE) {
-		size_t count = all.count - i < AT_ONCE ? all.count - i : AT_ONCE;
-
-		count = some_signal(name, all.pids + i, count, signal);
-		memmove(all.pids + told, all.pids + i, count * sizeof *all.pids);
-		told += count;
-	}
-	all.count = told;
-	return all;
+	for (size_t i = 0; i < all.count; i += AT_ONCE)
+		batch_signal(name, all.pids + i, MIN(all.count - i, AT_ONCE), signal);
+	free(all.pids);
+	return all.count || all.is_unread;
 }
 
 int group_looks_empty(const char *name)
 {
-	const struct members all = members_read(name, "cgroup.procs");
+	const struct members all = members_read(name);
 
 	free(all.pids);
 	return all.count == 0 && !all.is_unread;
@@ -625,12 +547,12 @@ int group_id_is_vacant(uint64_t id)
 
 void group_signal(const char *name, int signal)
 {
-	free(all_signal(name, signal).pids);
+	members_signal(name, signal);
 }
 
 void group_members_each(const char *name, void (*found)(pid_t pid, void *context), void *context)
 {
-	const struct members all = members_read(name, "cgroup.procs");
+	const struct members all = members_read(name);
 
 	for (size_t i = 0; i < all.count; i++)
 		found(all.pids[i], context);
@@ -648,63 +570,15 @@ void group_release(const char *name, pid_t pid)
 	file_write(hierarchy, ".", "cgroup.procs", number);
 }
 
-/* Is there somebody, all of them killed, and each thread stopped by who traces it? SIGKILL ends every stop but
- * that at the exit, and who was killed starts no other process. */
-static int all_are_held(const char *name, const struct members *killed)
-{
-	struct members left = members_read(name, "cgroup.procs");
-	struct members threads = members_read(name, "tasks");
-	struct process process;
-	int are_held = threads.count > 0 && !threads.is_unread && !left.is_unread;
-
-	for (size_t i = 0; i < left.count; i++)
-		are_held = are_held && is_among(killed, left.pids[i]);
-	for (size_t i = 0; i < threads.count; i++)
-		are_held = are_held && process_look(threads.pids[i], &process) == 0 &&
-			   process.state == 't';
-	free(left.pids);
-	free(threads.pids);
-	return are_held;
-}
-
-pid_t group_tracers_kill(const char *name)
-{
-	const struct members all = members_read(name, "cgroup.procs");
-	pid_t last = 0;
-
-	for (size_t i = 0; i < all.count; i++) {
-		const pid_t tracer = process_tracers_kill(all.pids[i]);
-
-		if (tracer)
-			last = tracer;
-	}
-	free(all.pids);
-	return last;
-}
-
-/* Without the groups inside it. */
+/* Kill the group's own processes, and not those of the groups inside it. */
 static enum group_left one_kill(const char *name)
 {
 	char path[PATH_BYTES];
-	struct members killed;
-	enum group_left left;
 
 	if (note_get(name, NOTE_PATH, path, sizeof path) == 0)
 		file_write(unified, path, "cgroup.kill", "1");
-	/* What somebody has moved in version 2. */
-	killed = all_signal(name, SIGKILL);
-	left = killed.count ? GROUP_RUNNING : GROUP_EXITING;
-	if (all_are_held(name, &killed))
-		left = GROUP_HELD;
-	free(killed.pids);
-	/* One that the signal has missed. */
-	if (left == GROUP_EXITING) {
-		struct members missed = members_read(name, "cgroup.procs");
-
-		left = missed.count || missed.is_unread ? GROUP_RUNNING : left;
-		free(missed.pids);
-	}
-	return left;
+	/* cgroup.kill misses a process that su or systemd has moved in version 2. */
+	return members_signal(name, SIGKILL) ? GROUP_RUNNING : GROUP_EXITING;
 }
 
 static int inner_each(const char *folder, void (*found)(const char *name, void *context),
@@ -769,7 +643,7 @@ void group_remove(const char *name)
 	}
 	if (unlinkat(hierarchy, name, AT_REMOVEDIR) == 0)
 		return;
-	/* Processes that are held at their exit keep it; it is nobody's any more. */
+	/* A process that does not end keeps the group, but the lock is over. */
 	group_note_remove(name);
 }
 

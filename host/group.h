@@ -81,18 +81,12 @@ void group_signal(const char *name, int signal);
 /* Why a group does not close. The later outweighs the earlier. */
 enum group_left {
 	GROUP_EXITING, /* no process is seen: those that close their files are not listed */
-	GROUP_HELD,    /* killed processes that a tracer holds at their exit (PTRACE_O_TRACEEXIT) */
 	GROUP_INNER,   /* a group inside it still carries the note of its own lock */
 	GROUP_RUNNING,
 };
 
-/* Send SIGKILL to the whole group; repeat until group_close() succeeds. Held processes may stay for
- * ever, but run no more code, so the group need not close. Give exiting processes time before you rely
- * on GROUP_HELD. */
+/* Send SIGKILL to the group and to the groups inside it; repeat until group_close() succeeds. */
 enum group_left group_kill(const char *name);
-
-/* After GROUP_HELD: process_tracers_kill() for each process in it. Returns as that does. */
-pid_t group_tracers_kill(const char *name);
 
 /* Close it for good if no process is left in it. Returns 1 when it is closed. An exiting process
  * counts until the kernel has closed its files and finished its writes. io_uring is the exception;
@@ -116,25 +110,6 @@ int group_owner_get(const char *name, char *owner, size_t size);
 
 /* Is that process in the group of a package, and not in the group `except` or inside it? */
 int group_is_owned(pid_t pid, const char *except);
-
-/* A word that lockd leaves before it kills a package. So whoever sees a process die can tell at once whether that is why.
- * The first returns 0 or -errno. */
-int group_doom_set(const char *name, const char *why);
-int group_is_doomed(const char *name, char *why, size_t size);
-
-/* A recall asks the keeper of a package to stop it in order. The keeper allows that for as long as it watches the group.
- * 0, or -errno. */
-int group_recall_allow(const char *name);
-void group_recall_forbid(const char *name);
-
-/* Recall the package that has this group, or one around it. `why`: "stop" of lockd, or "view" for the end of the lease.
- * Returns whether there is such a package. */
-int group_recall(const char *name, const char *why);
-int group_is_recalled(const char *name, const char *why);
-
-/* Tell the package around this process, if any, that it depends on a lock. It needs no group_begin(). */
-void group_lock_use_tell(void);
-int group_has_lock_use(const char *name);
 
 /* The group belongs to no lock any more, whatever runs in it. */
 void group_note_remove(const char *name);

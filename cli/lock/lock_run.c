@@ -122,13 +122,6 @@ static int is_ending(const struct run *run)
 	return run->phase == PHASE_END || (run->phase == PHASE_RUN && run->command.has_ended);
 }
 
-/* The keeper of a package around this process must not take the end of the command for a failure. */
-static void lease_end_tell(const struct run *run)
-{
-	if (run->epoch)
-		group_recall(run->command.group, "view");
-}
-
 /* lockd's connection has ended, or makes no sense any more. */
 static void link_lost(struct run *run, const char *why)
 {
@@ -207,7 +200,6 @@ static void told_granted(struct run *run, const json_t *object)
 		lock_run_say(
 			run->cli,
 			"got, but the lease was over when this was read; the command is not begun");
-		lease_end_tell(run);
 		run->exit = LOCK_EXIT_LOST;
 		run->phase = PHASE_OVER;
 		return;
@@ -332,8 +324,6 @@ static void line_take(struct run *run, const json_t *object)
 {
 	json_int_t id = member_number(object, "id");
 
-	if (member_is(object, "why", "view"))
-		lease_end_tell(run);
 	if (json_object_get(object, "progress"))
 		progress_take(run, object);
 	else if (id == run->lock_id && json_object_get(object, "ok"))
@@ -512,7 +502,6 @@ static void lease_fetch(struct run *run)
 			   left_ms < CONNECT_MS ? left_ms : CONNECT_MS, &lease, &err) == 0) {
 		told_lease(run, lease);
 	} else if (err.rc == RC_STATE) {
-		lease_end_tell(run);
 		told_end(run, err.text, mono_add_ms(clock_now(), run->kill_left_ms));
 	}
 	json_decref(lease);
@@ -551,7 +540,6 @@ static void run_look(struct run *run)
 				     ? "the command is ended: the lease was not renewed; the "
 				       "lock disks or lockd do not answer, see holdfast status"
 				     : "the command is ended: no lockd has come back in time");
-		lease_end_tell(run);
 		run_end(run, run->linked ? LOCK_EXIT_LOST : LOCK_EXIT_NO_LOCKD, MONO_NEVER);
 	}
 	if (run->phase == PHASE_RUN && !run->linked && mono_reached(now, run->again_at))
@@ -682,7 +670,6 @@ int lock_run_command(struct cli *cli)
 		return CLI_EXIT_USAGE;
 	if (lock_run_given.wait_ms != UINT32_MAX)
 		run.wait_until = mono_add_ms(clock_now(), lock_run_given.wait_ms);
-	group_lock_use_tell();
 	status = run_begin(&run, &err);
 	if (status) {
 		cli_fail(cli, &err);

@@ -2,13 +2,17 @@
  *
  * hold_io.c - the lock of a package, with its guarded disks; see resource.h.
  *
- * Caller: the keeper. lockd does the work, as for `holdfast lock run`: it decides, ejects, watches the lease and frees
- * the devices. This file tells it a wish, on a new connection for each try (the op `keep`). Without a cluster
- * `lockd --by-hand` takes the disks (hold_tool_io.h).
+ * Caller: the keeper. lockd holds the lock and reserves the disks. This file sends it the desired state, the wish, in the
+ * op `keep`, on a new connection for each try. All that lockd has to say comes back on that connection.
+ * Without a cluster, `lockd --by-hand` reserves the disks (hold_tool_io.h).
  *
- * The mark tells the next keeper how far this one came. next_try() chooses each step from wish and mark alone.
- * S11: only a clean release removes it. After any other end the next keeper must find the same trouble again.
+ * A release has two steps. First the keeper frees and flushes the devices (`lockd --free`). Only then does it ask lockd
+ * to release the lock.
+ *
+ * The mark is the saved state that tells the next keeper how far this one came. next_try() chooses each step from wish
+ * and mark alone. S11: only a clean release removes the mark, so after any other end the next keeper frees the devices again.
  */
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -32,11 +36,10 @@ enum mark {
 	MARK_DETACHED, /* or about to be */
 	MARK_TAKING,   /* by hand */
 	MARK_BY_HAND,
-	MARK_HANDED, /* to lockd, which has not granted the lock yet */
 	MARKS,
 };
 
-static const char *const marks[MARKS] = { "", "held", "detached", "taking", "by hand", "handed" };
+static const char *const marks[MARKS] = { "", "held", "detached", "taking", "by hand" };
 
 /* S1: MARK_HELD, if a disk cannot reserve. The keeper may die before it has saved that, and the next lockd may not know yet. */
 static const char held_unreserved[] = "held unreserved";
@@ -46,10 +49,11 @@ static struct {
 	enum hold_state state;
 	enum wish wish;
 	enum mark mark;
-	int is_ending, is_doomed, is_unreserved, is_refusal_told;
-	int is_ejected, is_recalled, is_undrained;
-	int is_left;	/* WISH_REVOKE: a resource has not stopped */
-	int is_written; /* `lockd --free` has succeeded since the wish */
+	bool is_unreserved, is_ejected, is_undrained;
+	bool is_recalled; /* lockd stops, and waits for the release */
+	bool is_refusal_logged;
+	bool has_unstopped;	/* WISH_REVOKE: a resource has not stopped */
+	bool are_devices_freed; /* `lockd --free` has succeeded since the wish was set */
 	struct err why;
 	struct err
 		disk_trouble; /* of the last take; it says more than that the next is under way */
@@ -141,7 +145,7 @@ static int devices_are_free(void)
 	return 1;
 }
 
-/* A loop device claims nothing. In a release lockd ends it. */
+/* A loop device claims nothing. A release detaches it. */
 static int devices_have_loop(void)
 {
 	const char *paths[CLUSTER_GUARDS_MAX];
@@ -162,20 +166,20 @@ static int caches_stay(void)
 
 static void tool_begin(const char *deed);
 
-/* S5: a dirty page that stays here could land on what the next holder writes. The daemon sees to that in its own release.
- * 0: a step has begun, and next_try() follows it. */
-static int devices_are_written(void)
+/* S5: a dirty page that stays here could land on what the next holder writes. So `lockd --free` runs at least once, to flush.
+ * Returns whether the devices are free and flushed. If not, a step has begun, and next_try() follows it. */
+static bool devices_free(void)
 {
 	const char *paths[CLUSTER_GUARDS_MAX];
-	const int is_busy = !devices_are_free();
+	const bool is_busy = !devices_are_free();
 
-	if ((is_busy || !hold.is_written) && hold_tool_devices(hold.keeper, paths))
+	if ((is_busy || !hold.are_devices_freed) && hold_tool_devices(hold.keeper, paths))
 		tool_begin("free");
 	else if (is_busy)
 		try_in(AGAIN_MS);
 	else
-		return 1;
-	return 0;
+		return true;
+	return false;
 }
 
 /* lockd releases a lock whose control group is gone, also the next lockd. It keeps that of an empty group. */
@@ -185,16 +189,8 @@ static void group_give_up(void)
 		group_remove(hold.keeper->group);
 }
 
-/* S11: lockd may not have known of the package. */
 static void release_finish(void)
 {
-	link_close();
-	if (hold.mark >= MARK_DETACHED && !devices_are_written())
-		return;
-	if (hold.mark != MARK_NONE && !devices_are_free()) {
-		try_in(AGAIN_MS);
-		return;
-	}
 	mark_set(MARK_NONE);
 	end_as(HOLD_NONE);
 }
@@ -214,7 +210,7 @@ static void lockd_ask(const char *wish)
 			    &hold.why)) {
 		if (hold.wish != WISH_RELEASE || hold.why.rc != RC_UNREACHABLE) {
 			try_in(AGAIN_MS);
-		} else if (hold.mark == MARK_NONE || devices_are_written()) {
+		} else {
 			group_give_up();
 			release_finish();
 		}
@@ -274,9 +270,17 @@ static void granted(const json_t *line)
 /* The next node should find the lock released. But no halt waits long for a lock disk (S8). */
 static void freed(void)
 {
-	hold.is_freed = hold.wish == WISH_RELEASE || hold.wish == WISH_REVOKE;
+	hold.is_freed = hold.wish == WISH_RELEASE;
 	if (hold.is_freed)
 		timer_set(RELEASE_MS);
+}
+
+static void stop_heard(void)
+{
+	if (hold.wish != WISH_HOLD)
+		return;
+	hold.is_recalled = true;
+	err_set(&hold.why, RC_STATE, NULL, "it uses a lock, and lockd stops");
 }
 
 static void progress_take(const json_t *line)
@@ -287,8 +291,8 @@ static void progress_take(const json_t *line)
 		granted(line);
 	else if (member_is(line, "progress", "freed"))
 		freed();
-	else if (member_is(line, "progress", "unwritten"))
-		keeper_say("lock %s: %s", name, text);
+	else if (member_is(line, "progress", "stop"))
+		stop_heard();
 	else if (member_is(line, "progress", "waiting") && member_is(line, "command", "(ejection)"))
 		err_set(&hold.why, RC_BUSY, NULL, "lock %s: %s is ejecting the former holder", name,
 			member_text(line, "holder"));
@@ -306,23 +310,27 @@ static void progress_take(const json_t *line)
 			text[0]				      ? text
 			: member_is(line, "progress", "disk") ? "the lock disks do not answer"
 							      : "lockd is not ready for it");
-	if (!member_is(line, "progress", "end") || hold.wish == WISH_RELEASE ||
-	    hold.wish == WISH_REVOKE)
-		return;
-	hold.is_ending = hold.wish == WISH_HOLD && member_is(line, "why", "view");
-	if (hold.is_ending)
-		keeper_say("%s", hold.why.text);
-	else
+	/* The lock is lost, and lockd kills the control group. */
+	if (member_is(line, "progress", "end") &&
+	    (hold.wish == WISH_HOLD || hold.wish == WISH_DETACH))
 		end_as(HOLD_LOST);
 }
 
-static void end_refused(int rc)
+/* lockd has answered a release, or a revocation that has not taken place. */
+static void end_answered(int rc)
 {
-	if (rc != RC_BUSY && !hold.is_refusal_told) {
-		keeper_say("%s", hold.why.text);
-		hold.is_refusal_told = 1;
+	/* S11: a free device does not show that a resource has stopped. */
+	if (rc == RC_BUSY || (hold.has_unstopped && rc && rc != RC_STATE)) {
+		if (rc != RC_BUSY && !hold.is_refusal_logged)
+			keeper_say("%s", hold.why.text);
+		hold.is_refusal_logged |= rc != RC_BUSY;
+		try_in(AGAIN_MS);
+	} else if (hold.wish == WISH_REVOKE) {
+		hold.wish = WISH_RELEASE;
+		try_in(0);
+	} else {
+		release_finish();
 	}
-	try_in(AGAIN_MS);
 }
 
 static void answer_take(const json_t *line)
@@ -340,12 +348,8 @@ static void answer_take(const json_t *line)
 		hold.is_ejected = 1;
 		end_as(HOLD_NONE);
 	} else if (hold.wish == WISH_RELEASE || hold.wish == WISH_REVOKE) {
-		/* S11: a free device does not show that what is left has ended. */
-		if (rc == RC_BUSY || (hold.is_left && rc && rc != RC_STATE))
-			end_refused(rc);
-		else
-			release_finish();
-	} else if (rc == 0 || is_passing) {
+		end_answered(rc);
+	} else if (rc == 0 || is_passing || hold.is_recalled) {
 		try_in(AGAIN_MS);
 	} else {
 		end_as(HOLD_LOST);
@@ -377,7 +381,7 @@ static void tool_ended(int is_done)
 {
 	/* S5, S11: no release ends before that has succeeded. */
 	if (strcmp(hold.asked, "free") == 0) {
-		hold.is_written = is_done;
+		hold.are_devices_freed = is_done;
 		try_in(is_done && devices_are_free() ? 0 : ORDER_MS);
 		return;
 	}
@@ -391,12 +395,9 @@ static void tool_ended(int is_done)
 		}
 	} else if (hold.wish == WISH_HOLD && (!is_done || caches_stay())) {
 		end_as(HOLD_LOST);
-	} else if (hold.wish == WISH_HOLD && hold.keeper->order.is_by_hand) {
+	} else if (hold.wish == WISH_HOLD) {
 		mark_set(MARK_BY_HAND);
 		hold.state = HOLD_HELD;
-	} else if (hold.wish == WISH_HOLD) {
-		/* S5: no exclusion ejects a key that was set by hand. So the package is unleased until the grant. */
-		mark_set(MARK_HANDED);
 	}
 	try_in(0);
 }
@@ -466,25 +467,33 @@ static void hold_try(void)
 		try_in(ORDER_MS);
 	} else if (is_by_hand && (hold.mark == MARK_NONE || hold.mark == MARK_TAKING)) {
 		hand_take();
-	} else if (is_by_hand || (hold.mark == MARK_BY_HAND && hold.wish == WISH_HOLD)) {
+	} else if (is_by_hand) {
 		tool_begin("check");
 	} else {
 		lockd_ask("hold");
 	}
 }
 
+static void release_try(void)
+{
+	if (hold.is_freed)
+		release_finish();
+	else if (hold.mark != MARK_NONE && !devices_free())
+		return;
+	else if (hold.mark >= MARK_DETACHED)
+		tool_begin("release");
+	else
+		lockd_ask("release");
+}
+
 static void next_try(void)
 {
-	if (hold.wish == WISH_HOLD || hold.wish == WISH_DETACH)
-		hold_try();
-	else if (hold.is_freed)
-		release_finish();
+	if (hold.wish == WISH_RELEASE)
+		release_try();
 	else if (hold.wish == WISH_REVOKE)
 		lockd_ask("revoke");
-	else if (hold.mark < MARK_DETACHED)
-		lockd_ask("release");
-	else if (devices_are_written())
-		tool_begin("release");
+	else
+		hold_try();
 }
 
 static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err)
@@ -492,9 +501,9 @@ static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err
 	char mark[32];
 
 	hold.keeper = keeper;
-	hold.is_left = wish == WISH_REVOKE && hold.wish != WISH_RELEASE;
+	hold.has_unstopped = wish == WISH_REVOKE && hold.wish != WISH_RELEASE;
 	hold.wish = wish;
-	hold.is_written = 0;
+	hold.are_devices_freed = false;
 	storage_marked(keeper, NULL, mark, sizeof mark);
 	for (hold.mark = MARKS - 1; hold.mark && strcmp(mark, marks[hold.mark]) != 0;)
 		hold.mark--;
@@ -527,8 +536,6 @@ int hold_begin(const struct keeper *keeper, struct err *err)
 		return err_set(err, RC_CONFIG, "remove its GUARDED_DISK",
 			       "package %s: has several instances, and only one could write",
 			       keeper->package->name);
-	if (group_recall_allow(keeper->group))
-		keeper_say("its control group cannot be marked, so a stop of lockd would kill it");
 	if (wish_set(keeper, WISH_HOLD, err))
 		return err->rc;
 	/* What uses a disk now has stale caches, and the release would end it. */
@@ -545,57 +552,10 @@ int hold_descriptor(void)
 	return hold.events;
 }
 
-static int doom_is_new(char *why, size_t size)
-{
-	return !hold.is_doomed && hold.events >= 0 && hold.state != HOLD_NONE &&
-	       (hold.wish == WISH_HOLD || hold.wish == WISH_DETACH) &&
-	       group_is_doomed(hold.keeper->group, why, size);
-}
-
-/* The line "end" says the same, but only to a keeper that is connected. */
-static void doom_look(void)
-{
-	char why[16];
-
-	if (!doom_is_new(why, sizeof why))
-		return;
-	hold.is_doomed = 1;
-	hold.is_ending = hold.wish == WISH_HOLD && strcmp(why, "view") == 0;
-	if (hold.is_ending || hold.state == HOLD_LOST)
-		return;
-	err_set(&hold.why, RC_STATE, "see the log of lockd", "lock %s: lockd ends it (%s)",
-		hold.keeper->package->name, why);
-	end_as(HOLD_LOST);
-}
-
-/* A package without a lock is recalled too, if a command in it has one. */
-static int recall_is_new(const char *why)
-{
-	return hold.keeper && hold.wish == WISH_HOLD && !hold.is_ending && !hold.is_recalled &&
-	       group_is_recalled(hold.keeper->group, why);
-}
-
-static void recall_look(void)
-{
-	if (recall_is_new("stop")) {
-		hold.is_recalled = 1;
-		err_set(&hold.why, RC_STATE, NULL, "it uses a lock, and lockd stops");
-	} else if (recall_is_new("view")) {
-		hold.is_ending = 1;
-		keeper_say("a lock inside it ends with the lease");
-	}
-}
-
 int hold_has_news(void)
 {
-	char why[16];
-
-	return doom_is_new(why, sizeof why) || recall_is_new("stop") || recall_is_new("view");
-}
-
-int hold_is_doomed(void)
-{
-	return hold.is_doomed;
+	return hold.events >= 0 &&
+	       poll(&(struct pollfd){ .fd = hold.events, .events = POLLIN }, 1, 0) > 0;
 }
 
 enum hold_state hold_look(struct err *why)
@@ -607,15 +567,8 @@ enum hold_state hold_look(struct err *why)
 	    hold.state != HOLD_NONE && hold.state != HOLD_LOST)
 		next_try();
 	link_read();
-	doom_look();
-	recall_look();
 	*why = hold.why;
 	return hold.state;
-}
-
-int hold_is_ending(void)
-{
-	return hold.is_ending;
 }
 
 int hold_is_recalled(void)

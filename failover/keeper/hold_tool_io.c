@@ -115,7 +115,10 @@ int hold_tool_read(struct hold_tool *tool)
 
 		text[got] = '\0';
 		for (const char *line; (line = strsep(&rest, "\n")) && line[0];) {
-			keeper_say("by hand, %s: %s", tool->deed, line);
+			if (strcmp(tool->deed, "free") != 0)
+				keeper_say("by hand, %s: %s", tool->deed, line);
+			else if (strcmp(line, "done") != 0)
+				keeper_say("freeing the devices: %s", line);
 			snprintf(tool->said, sizeof tool->said, "%.500s", line);
 		}
 	}

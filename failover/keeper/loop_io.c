@@ -136,9 +136,7 @@ static struct keep_event lock_event(void)
 
 	return (struct keep_event){ .kind = KEEP_LOCK,
 				    .lock = lock,
-				    .is_ending = hold_is_ending(),
 				    .is_recalled = hold_is_recalled(),
-				    .is_doomed = hold_is_doomed(),
 				    .is_unreserved = hold_is_unreserved(),
 				    .is_undrained = hold_is_undrained(),
 				    .is_ejected = hold_is_ejected(),
@@ -271,9 +269,6 @@ static void step(struct keep_event event)
 	int has_event = 1;
 
 	has_news = 1;
-	event.has_inner_lock = group_has_lock_use(keeper->group);
-	if (event.has_inner_lock && !core->run.has_inner_lock)
-		keeper_say("it uses \"holdfast lock run\", so it does not fail fast");
 	event.unforked_ms = unforked_ms();
 	needs_update(&event);
 	added_look(&event);
@@ -631,8 +626,6 @@ static void news_write(void)
 	if (core->run.phase == COPY_HALTED &&
 	    group_note_get(memory.group, note, sizeof note) == -ENODATA)
 		group_remove(memory.group);
-	if (core->run.phase == COPY_DETACHED)
-		group_recall_forbid(memory.group);
 	progress_say();
 	has_news = calls_begin() != 0;
 	if (has_news && !was_stuck)

@@ -19,7 +19,7 @@
 #include "host/program.h"
 #include "lockd/client/commands_io.h"
 
-enum { LOOK_MAX_MS = 50, STUCK_MS = 5000, TRACER_TRIES = 10 };
+enum { LOOK_MAX_MS = 50, STUCK_MS = 5000 };
 
 static const char *device_of(const struct resource *resource)
 {
@@ -120,21 +120,9 @@ int program_is_away(const struct keeper *keeper, const char *path)
 	return may_come && path[0] == '/' && access(path, F_OK) != 0;
 }
 
-/* What a tracer holds at its exit runs no more code, but has its files and ports. Returns whether it may yet end. */
-static int tracers_end(const char *group, unsigned *tries)
-{
-	const pid_t tracer = ++*tries <= TRACER_TRIES ? group_tracers_kill(group) : 0;
-
-	if (tracer && *tries == 1)
-		keeper_say("process %d traces a killed one, and keeps it from ending: killed",
-			   (int)tracer);
-	return tracer != 0;
-}
-
 int program_await_end(const char *group, int kills, mono_t until)
 {
 	const mono_t stuck_at = awake_after(STUCK_MS);
-	unsigned tries = 0;
 
 	for (int64_t ms = 1; !group_close(group); ms += ms < LOOK_MAX_MS) {
 		if (!kills && ms == LOOK_MAX_MS)
@@ -142,9 +130,8 @@ int program_await_end(const char *group, int kills, mono_t until)
 		if (mono_reached(awake_now(), until))
 			return 0;
 		lockd_commands_tidy(group);
-		if (kills && group_kill(group) == GROUP_HELD && ms == LOOK_MAX_MS &&
-		    !tracers_end(group, &tries))
-			break;
+		if (kills)
+			group_kill(group);
 		if (kills && mono_reached(awake_now(), stuck_at) && fuse_abort_waiting())
 			keeper_say("has cut off FUSE file systems that do not answer");
 		clock_sleep_until(mono_add_ms(clock_now(), ms));

@@ -147,6 +147,7 @@ static void job_adopt(struct lock_core *core, const struct lock_event *event, st
 	job = job_new(core, event->job);
 	job->value = *event->told;
 	job->guard = event->guard;
+	job->is_package = event->is_package;
 	job->slot = event->slot;
 	job->term = event->term;
 	job->is_unsettled = event->is_unsettled;
@@ -182,7 +183,8 @@ static void job_drop(struct lock_core *core, struct lock_job *job, struct lock_o
 			lock_job_kill(job, out, why);
 			return;
 		}
-		if (job->stage == LOCK_STAGE_ENDING)
+		/* A package is stopped by its keeper, in its own order and time. */
+		if (job->stage == LOCK_STAGE_ENDING || job->is_package)
 			return;
 		job->why = why;
 		job->stage = LOCK_STAGE_ENDING;
@@ -520,7 +522,8 @@ static void held_age(struct lock_core *core, struct lock_job *job, struct lock_o
 		return;
 	if (mono_reached(core->now, lock_kill_at(core, job))) {
 		lock_job_kill(job, out, why);
-	} else if (job->stage == LOCK_STAGE_HELD && mono_reached(core->now, lock_end_at(core))) {
+	} else if (job->stage == LOCK_STAGE_HELD &&
+		   mono_reached(core->now, lock_end_at(core, job))) {
 		job->why = why;
 		job->stage = LOCK_STAGE_ENDING;
 		/* During a halt the lease is still renewed. */
@@ -649,7 +652,7 @@ mono_t lock_core_deadline(const struct lock_core *core)
 		const struct lock_job *job = &core->jobs[i];
 
 		if (job->stage == LOCK_STAGE_HELD) {
-			first = mono_min(first, lock_end_at(core));
+			first = mono_min(first, lock_end_at(core, job));
 			first = mono_min(first, job->look_at);
 		} else if (job->stage == LOCK_STAGE_ENDING) {
 			first = mono_min(first, lock_kill_at(core, job));

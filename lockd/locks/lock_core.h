@@ -237,7 +237,7 @@ struct lock_event {
 	uint64_t confirmed; /* BREAK: the term whose holder the operator vouches for; 0: none */
 	uint32_t slot;	    /* ADOPT */
 	int is_unsettled;   /* ADOPT: it has data disks that no guard of ours will give back */
-	int is_package;	    /* ACQUIRE */
+	int is_package;	    /* ACQUIRE, ADOPT */
 	int has_devices;    /* ACQUIRE: the command names some */
 	int is_orderly;	    /* UNLOCK: the command has succeeded, and left no process */
 	/* READ, CLAIMED; ADOPT */
@@ -252,7 +252,7 @@ struct lock_event {
 enum lock_action_kind {
 	LOCK_ACTION_READ,  /* slot: what was decided last? */
 	LOCK_ACTION_CLAIM, /* slot, term, value */
-	LOCK_ACTION_END,   /* job: ask its command to end (why) */
+	LOCK_ACTION_END,   /* job: ask its command to end (why); never for a package */
 	LOCK_ACTION_KILL,  /* job: kill what is left of it until nothing is; then EVENT_EMPTY */
 	LOCK_ACTION_GUARD, /* job: take the data disks; term, is_unsettled, holder: the one before */
 	LOCK_ACTION_UNGUARD, /* job: give them back */

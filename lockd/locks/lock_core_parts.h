@@ -92,7 +92,7 @@ void lock_job_owe_own(const struct lock_core *core, struct lock_job *job);
 
 /* In either mode: until when a job may claim and start; when commands get SIGTERM, and SIGKILL. */
 mono_t lock_start_until(const struct lock_core *core);
-mono_t lock_end_at(const struct lock_core *core);
+mono_t lock_end_at(const struct lock_core *core, const struct lock_job *job);
 mono_t lock_kill_at(const struct lock_core *core, const struct lock_job *job);
 
 /* Does the view let the job claim and start? SOON: clusterd is about to say more. */

@@ -42,10 +42,12 @@ struct lock_lease lock_core_lease(const struct lock_core *core)
 				    core->config.kill_left_ms };
 }
 
-mono_t lock_end_at(const struct lock_core *core)
+mono_t lock_end_at(const struct lock_core *core, const struct lock_job *job)
 {
 	if (!core->config.is_clustered)
 		return lock_lease_less(core, core->config.term_left_ms);
+	if (job->is_package) /* H4: packaged ends it. */
+		return MONO_NEVER;
 	if (core->view.must_stop)
 		return core->now;
 	return mono_add_ms(core->view.stop_by, -(int64_t)core->view.stop_ms);
@@ -58,6 +60,8 @@ mono_t lock_kill_at(const struct lock_core *core, const struct lock_job *job)
 	/* H2. A node that was evicted has the rest of its lease, but none of the next. */
 	if (!core->view.must_stop && !lock_view_covers(core, &job->value))
 		return core->now;
+	if (job->is_package) /* H4: its lock is not lost. */
+		return MONO_NEVER;
 	return mono_add_ms(core->view.stop_by, -(int64_t)lock_core_lease(core).kill_left_ms);
 }
 

@@ -13,9 +13,14 @@
  *  H1 It claims a term for a command only in a view that names it as a member, and not as lost.
  *  H2 The command starts and runs only in the membership of that view.
  *  H3 It starts only under the lease, and only while lockd is attached to it as a dependant. lockd stays attached
- *     until nothing is left of any command (lock_view_io.c).
- *  H4 It gets SIGTERM when the lease ends or clusterd says "stop", and SIGKILL halfway to stop_by. What outlives
- *     stop_by resets the machine (S4). Under the policy "freeze" only "stop" ends it.
+ *     until nothing is left of any command (lock_view_io.c). A package counts as a command until its keeper has
+ *     stopped it, freed its devices and asked for the release, or has detached or revoked it.
+ *  H4 What outlives stop_by resets the machine (S4), because lockd is still attached. So no proof below depends on
+ *     who ends a command, and that job has one owner:
+ *      - lockd ends a command of `lock run`: SIGTERM when the lease ends or clusterd says "stop", and SIGKILL
+ *        halfway to stop_by. Under the policy "freeze" only "stop" ends it.
+ *      - packaged ends a package. lockd kills a package only when its lock is lost: the membership has ended (H2),
+ *        a later term exists, the disks were taken, or this node is about to be reset.
  *  H5 Nobody claims a term after one of a view that it does not know yet. So the epochs in a slot never fall.
  *
  * ---- The fate of a holder ----

@@ -2,8 +2,8 @@
  *
  * lock_detached_io.c - the packages that run on this machine without a term; see lock_io.h.
  *
- * A package counts from its detach, or from its wish for the lock after a start by hand. It counts until the lock is
- * granted, or the package has stopped. Its control group says so meanwhile, so the next lockd knows it too.
+ * A package counts from its detach until the lock is granted again, or the package has stopped.
+ * Its control group says so meanwhile, so the next lockd knows it too.
  * lock_core_view.h says what follows from it.
  */
 #include <errno.h>

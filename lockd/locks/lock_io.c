@@ -285,7 +285,6 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 	case LOCK_ACTION_END:
 		lockd_say(locks->lockd, DAEMON_WARN, "lock %s: its command is asked to end (%s)",
 			  ask->name, why_text(locks, action->why));
-		ask->end_why = action->why;
 		lock_say_end(ask, action);
 		break;
 	case LOCK_ACTION_KILL:
@@ -293,11 +292,9 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 			lockd_say(locks->lockd, DAEMON_WARN,
 				  "lock %s: its command is being killed (%s)", ask->name,
 				  why_text(locks, action->why));
-		/* The keeper must stop the rest, and may not have been asked first. */
-		if (!action->is_ended && lock_run_package(ask->run)) {
-			lock_run_doom(ask->run, lock_why_word(action->why));
+		/* Before the kill, so that the keeper does not take it for a failed service. */
+		if (!action->is_ended && lock_run_package(ask->run))
 			lock_say_end(ask, action);
-		}
 		/* No reservation keeps our old pages from the next holder's data. */
 		if (!lock_guard_protects(ask->guard) &&
 		    (action->why == LOCK_WHY_TAKEN || action->why == LOCK_WHY_BROKEN))
@@ -615,7 +612,7 @@ void lock_leases_tell(struct lockd_locks *locks, mono_t now)
 		lease_note(ask);
 		if (!ask->note.epoch && lock_run_note(ask->run, &ask->note, &err))
 			daemon_log(DAEMON_WARN, "lock %s: %s", ask->name, err.text);
-		if (!ask->call || ask->is_over)
+		if (!ask->call || ask->is_over || lock_run_package(ask->run))
 			continue;
 		/* A client that does not read may be dropped here. */
 		locks->is_stepping = 1;
@@ -654,25 +651,12 @@ static void part_dying(struct lockd *lockd)
 		lock_step(locks, &event);
 }
 
-/* A package stops in its own order and time, so its locks stay as they are meanwhile. Returns whether any is awaited.
- * What is not adopted yet cannot be released, so its keeper is only told. */
-static int packages_recall(const struct lockd_locks *locks)
-{
-	int is_awaited = 0;
-
-	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
-		if (ask->run && !ask->is_over && (ask->is_resting || !ask->is_held))
-			is_awaited |= lock_run_recall(ask->run) && !ask->is_old;
-	return is_awaited;
-}
-
 static int part_stop(struct lockd *lockd)
 {
 	struct lockd_locks *locks = lockd_locks_of(lockd);
 	struct lock_event event = { .kind = LOCK_EVENT_STOP };
 
-	if (packages_recall(locks))
-		return 1;
+	lock_keepers_tell_stop(locks);
 	lock_old_end(locks);
 	if (!locks->is_core_there)
 		return lock_view_is_attached(locks);

@@ -59,7 +59,7 @@ struct lock_ask {
 	int is_held, is_resting, is_over;
 	int is_old;	       /* of a former lockd; the core does not know it yet */
 	int is_adopted;	       /* of a former lockd, whether the core knows it or not */
-	enum lock_why end_why; /* its command was asked to end */
+	bool is_stop_told;     /* the keeper on `call` knows that lockd stops */
 	int is_killed;	       /* while it was old; the log has said why */
 	int is_in_doubt;       /* it was found after its lease, and its lock is not read yet */
 	uint32_t reading_in;   /* the incarnation in which that read is under way; 0: none */
@@ -222,6 +222,8 @@ void lock_ask_run(struct rpc_call *call);
 /* ---- lock_keep_io.c ---- */
 
 void lock_keep_run(struct rpc_call *call);
+/* lockd stops: ask each connected keeper, once, to stop its package. */
+void lock_keepers_tell_stop(struct lockd_locks *locks);
 
 /* ---- lock_detached_io.c ---- */
 

@@ -3,7 +3,8 @@
  * lock_keep_io.c - the op `keep`: the lock of a package; see lock_io.h and docs/internals/lockd-protocol.md.
  *
  * Such a lock belongs to a control group, and outlasts its client. A request tells a state and no change, so it may be
- * repeated after either side was killed. The lease ends the group as it ends any command, but only the keeper ends the term.
+ * repeated after either side was killed. lockd holds, releases, revokes and detaches the lock. It kills the group only if the
+ * lock is lost (H4 of lock_core_view.h), and never frees the devices: the keeper has done that when it asks for the release.
  */
 #include "host/json.h"
 #include "lockd/daemon/lockd_cluster_io.h"
@@ -27,6 +28,7 @@ static void ask_take_over(struct lock_ask *ask, struct rpc_call *call)
 	struct err err;
 
 	lock_ask_attach(ask, call);
+	ask->is_stop_told = false;
 	if (!former)
 		return;
 	former->gone = NULL;
@@ -136,7 +138,6 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	/* S11: also when the lock is over, for the keeper may know of more than its group. S1: a disk may not have answered yet. */
 	if (member_is(request, "wish", "revoke") && !lock_guard_protects(link))
 		return revoke_refuse(member_text(request, "name"), err);
-	/* The keeper of a detached package has freed the devices by now. */
 	if (member_is(request, "wish", "release")) {
 		lock_detached_end(locks, member_text(request, "name"));
 		lock_guard_attach(link);
@@ -159,12 +160,23 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 		rpc_call_progress(call, "granted",
 				  json_pack("{s:I, s:b}", "term", (json_int_t)ask->note.term,
 					    "unreserved", is_unreserved(link, request)));
-	else if (keeps && lock_core_stage(&locks->core, ask->id) == LOCK_STAGE_ENDING)
-		lock_say_end(ask, &(struct lock_action){ .why = ask->end_why });
 	else if (ask->is_held && !ask->is_resting)
 		rpc_call_progress(call, "freed", json_object());
 	lock_step(locks, &event);
 	return 0;
+}
+
+void lock_keepers_tell_stop(struct lockd_locks *locks)
+{
+	/* A keeper that does not read may be dropped here. The caller's next step handles that. */
+	locks->is_stepping = 1;
+	for (struct lock_ask *ask = locks->asks; ask; ask = ask->next) {
+		if (!ask->call || !lock_run_package(ask->run) || ask->is_stop_told)
+			continue;
+		ask->is_stop_told = true;
+		rpc_call_progress(ask->call, "stop", json_object());
+	}
+	locks->is_stepping = 0;
 }
 
 void lock_keep_run(struct rpc_call *call)

@@ -72,10 +72,8 @@ static struct lock_ask *old_make(struct lockd_locks *locks, struct lock_run *run
 	ask->note = *note;
 	if (!note->epoch && lock_run_devices(run) && mono_reached(clock_now(), note->until))
 		doubt_set(ask, 1);
-	if (is_cut)
+	if (is_cut) {
 		ask->note.until = deadline;
-	/* An older lockd noted no margins. */
-	if (is_cut || !note->kill_left_ms) {
 		ask->note.term_left_ms = locks->lockd->options.lease_ms / LOCK_TERM_PART;
 		ask->note.kill_left_ms = locks->lockd->options.lease_ms / LOCK_KILL_PART;
 	}
@@ -164,6 +162,7 @@ static void old_adopt(struct lockd_locks *locks, struct lock_ask *ask)
 				    .job = ask->id,
 				    .slot = ask->note.slot,
 				    .term = ask->note.term,
+				    .is_package = lock_run_package(ask->run) != NULL,
 				    .told = &term };
 	const struct lock_event unlock = { .kind = LOCK_EVENT_UNLOCK, .job = ask->id };
 

@@ -15,7 +15,6 @@
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/device_openers.h"
-#include "host/fuse.h"
 #include "host/group.h"
 #include "host/json.h"
 #include "host/process.h"
@@ -67,7 +66,6 @@ struct lock_run {
 	struct boot_timer again;
 	int has_timer, is_working, is_freed, is_over;
 	int is_left;	  /* by the last look */
-	int is_stuck;	  /* and that for some time */
 	int has_inner;	  /* no process is left, but a lock that the command took */
 	int is_stopped;	  /* a package's keeper has said so */
 	int is_awaited;	  /* that word, as the last look began */
@@ -206,7 +204,6 @@ static int note_read(const char *text, struct lock_run *run, struct lock_note *n
 static void look_run(uv_work_t *work)
 {
 	struct lock_run *run = work->data;
-	enum group_left left;
 
 	if (!run->group[0]) {
 		run->is_left = known_lives(&run->leader);
@@ -214,17 +211,8 @@ static void look_run(uv_work_t *work)
 			kill(-run->leader.pid, SIGKILL);
 		return;
 	}
-	run->is_left = run->has_inner = 0;
-	if (!group_close(run->group)) {
-		left = group_kill(run->group);
-		run->has_inner = left == GROUP_INNER;
-		/* Processes that are held at their exit do not count, once the others have had time to end. */
-		run->is_left = !(left == GROUP_HELD && run->is_stuck);
-	}
-	/* A process that survives SIGKILL may be waiting for a user's own file system. */
-	if (run->is_left && !run->has_inner && run->is_stuck && fuse_abort_waiting() > 0)
-		daemon_log(DAEMON_WARN, "lock %s: cut off FUSE file systems that do not answer",
-			   run->name);
+	run->is_left = !group_close(run->group);
+	run->has_inner = run->is_left && group_kill(run->group) == GROUP_INNER;
 	/* The group carries the note, so it stays until the lock is released. */
 	if (!run->is_left && !run->devices && !run->is_awaited)
 		group_remove(run->group);
@@ -272,7 +260,6 @@ static void left_tell(struct lock_run *run, mono_t now)
 	if (!mono_reached(now, run->tell_at))
 		return;
 	run->tell_at = mono_add_ms(now, TELL_MS);
-	run->is_stuck |= run->is_left;
 	if (run->has_inner)
 		snprintf(text, sizeof text, "a lock that its command took is not free yet");
 	else if (run->is_left)
@@ -289,9 +276,8 @@ static void left_tell(struct lock_run *run, mono_t now)
 	daemon_log(DAEMON_WARN, "lock %s: not free yet: %s", run->name, text);
 	run->over(run->context, text);
 	/* Devices in use are no reason: any user may be able to do that. A raw writer is one, for it
-	 * needs a right to the disk. In a package the keeper decides, which can revoke the disks. */
-	if ((run->is_left || (run->writers[0] && !lock_run_package(run))) &&
-	    mono_reached(now, run->give_up_at))
+	 * needs a right to the disk. */
+	if ((run->is_left || run->writers[0]) && mono_reached(now, run->give_up_at))
 		lockd_give_up(run->lockd, text);
 	else if (run->freeing && mono_reached(now, run->freeing->give_up_at))
 		lockd_give_up(run->lockd, "an unmount or a flush of a lock's device hangs");
@@ -420,6 +406,11 @@ static void freeing_begin(struct lock_run *run)
 	run->freeing = NULL;
 }
 
+static bool has_stale_caches(const struct lock_run *run)
+{
+	return run->is_stale || run->lockd->is_superseded;
+}
+
 /* S12: an unmount or a flush would write old pages over those of the machine that goes on. Only a reset keeps the
  * kernel from doing the same. */
 static void devices_abandon(struct lock_run *run)
@@ -454,10 +445,9 @@ static void look_done(uv_work_t *work, int status)
 		run->over(run->context, NULL);
 		return;
 	}
-	if (run->devices && !run->is_left && !run->freeing &&
-	    (run->is_stale || run->lockd->is_superseded))
+	if (run->devices && !run->is_left && !run->freeing && has_stale_caches(run))
 		devices_abandon(run);
-	else if (!run->is_left && !run->freeing && !run->is_in_doubt && !run->is_awaited &&
+	else if (!run->is_left && !run->freeing && !run->is_in_doubt && !lock_run_package(run) &&
 		 mono_reached(now, run->free_at))
 		freeing_begin(run);
 	if (run->freeing)
@@ -476,6 +466,10 @@ static void look_begin(struct lock_run *run)
 	run->work.data = run;
 	run->is_working = 1;
 	run->is_awaited = lock_run_package(run) && !run->is_stopped && !lock_run_is_alone(run);
+	if (lock_run_package(run) && !run->is_awaited && !has_stale_caches(run)) {
+		json_decref(run->devices);
+		run->devices = nullptr;
+	}
 	if (uv_queue_work(&run->lockd->loop, &run->work, look_run, look_done))
 		abort();
 }
@@ -627,22 +621,6 @@ void lock_run_end(struct lock_run *run)
 	run->tell_at = mono_add_ms(now, TELL_MS);
 	run->give_up_at = give_up_time(run, now);
 	look_begin(run);
-}
-
-void lock_run_doom(const struct lock_run *run, const char *why)
-{
-	const int rc = group_doom_set(run->group, why);
-
-	if (rc && rc != -ENOENT)
-		daemon_log(DAEMON_WARN,
-			   "control group %s cannot be marked: %s; its keeper may take the kill "
-			   "for a failure",
-			   run->group, strerror(-rc));
-}
-
-int lock_run_recall(const struct lock_run *run)
-{
-	return group_recall(run->group, "stop");
 }
 
 void lock_run_stopped_set(struct lock_run *run)

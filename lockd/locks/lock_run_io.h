@@ -11,12 +11,12 @@
  *
  * A lock that names devices is free only when they are (lock_device_io.h): a file system that the command
  * has mounted stays mounted when the command has ended, and takes writes. A process of its own frees them.
+ * The devices of a package are its keeper's to free. They are noted here only for the case that their caches go stale.
  *
  * A process that hangs in the kernel for GIVE_UP_LEASES leases takes the node with it (S4): what it was
  * writing may still reach the disk. So does an unmount or a flush, if no write completes for as long.
  * A lock waits without limit for a lock that was taken inside it, and for a slow search of a device's users.
- * A busy device never resets the node, because any user can keep one busy. Nor does a killed process that a
- * tracer holds at its exit. Such a process runs no code any more, and the lock is free without it.
+ * A busy device never resets the node, because any user can keep one busy.
  *
  * Without a control group lockd knows the first process of the command and its process group, no more.
  * The note is a file then (lock_note_io.h).
@@ -86,8 +86,8 @@ int lock_run_is_alone(const struct lock_run *run);
 /* Is `leader` the first process of this run, and `client` its parent? The first may have ended. */
 int lock_run_is_of(const struct lock_run *run, pid_t leader, pid_t client);
 
-/* S11: the empty group is not the end of a package. Its units and its last stops run outside. So its processes are killed like
- * any, but devices and lock wait until its keeper has said this, or has removed the group. */
+/* The keeper has stopped the package and freed its devices. S11: an empty group does not prove that, because units and
+ * the last stops run outside it. So the run is over only after this call, or when the keeper has removed the group. */
 void lock_run_stopped_set(struct lock_run *run);
 
 /* Another node may have written to its devices. They will not be unmounted or flushed; the node is given up. */
@@ -95,12 +95,6 @@ void lock_run_stale_set(struct lock_run *run);
 
 /* While it is in doubt whether they are stale, its processes are ended, and its devices wait. */
 void lock_run_doubt_set(struct lock_run *run, int is_in_doubt);
-
-/* Tell the keeper of a package why it is about to be killed: a word of enum lock_why. */
-void lock_run_doom(const struct lock_run *run, const char *why);
-
-/* lockd stops. Returns whether this is a package, or runs inside one, whose keeper will stop it for that. */
-int lock_run_recall(const struct lock_run *run);
 
 /* End all that is left of the command, then call its lock_run_over, even if that was called before. */
 void lock_run_end(struct lock_run *run);

@@ -33,24 +33,6 @@ stall() {
 	eventually on a grep -q 'TracerPid:.[1-9]' "/proc/$pid/task/${workers##*,}/status"
 }
 
-@test "reads of logs that hang are answered, and do not hold up the kill" {
-	for n in 1 2 3 4; do
-		on a holdfast package add "old$n" --node a --set "script_log_file=$PWD/$n.log" -- sleep 901
-		on a holdfast package stop "old$n"
-	done
-	stall pread64 -P"$PWD"/{1,2,3,4}.log
-	run ! on a holdfast package log -n a old1
-	[[ $output == *'1.log: could not be read in time'* ]]
-	run ! on a timeout 2 holdfast package log -n a old1
-	on a holdfast package log -n a web
-	for n in 2 3 4; do
-		run ! on a timeout 2 holdfast package log -n a "old$n"
-	done
-	on a kill -STOP "$keeper"
-	links cut
-	eventually said 1 'package web has stopped on a'
-}
-
 @test "a kill that comes late does not hit the next copy" {
 	stall pidfd_open
 	on a kill -STOP "$keeper"

@@ -1,8 +1,8 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# groups.bats - nothing outlives its lock: commands whose processes hide, detach, are moved elsewhere or held by
-# others, when `lock run`, lockd or both are killed.
+# groups.bats - nothing outlives its lock: commands whose processes hide, detach or are moved elsewhere,
+# when `lock run`, lockd or both are killed.
 
 # $output, $status by run; expressions for eventually expand when they are tried; lockd.bash uses others.
 # shellcheck disable=SC2154,SC2016,SC2034
@@ -21,7 +21,6 @@ setup() {
 
 teardown() {
 	lockd_teardown
-	[ ! -e "$dir/served" ] || umount --lazy "$dir/silent" 2>/dev/null || true
 	[ ! -d "${other:-}" ] || eventually rmdir "$other"
 }
 
@@ -112,62 +111,6 @@ killed() {
 	HOLDFAST_LOCKD_SOCKET=$dir/b.sock holdfast lock run --wait 60 "inner.$$" -- true
 }
 
-# tracer NUMBER: seize it with PTRACE_O_TRACEEXIT, and take no notice of its end
-tracer() {
-	python3 - "$1" >"traced.$1" 3>&- <<-'PY' &
-		import ctypes, sys, time
-		ptrace = ctypes.CDLL(None, use_errno=True).ptrace
-		ptrace.argtypes = [ctypes.c_long] * 4
-		assert ptrace(0x4206, int(sys.argv[1]), 0, 0x40) == 0, ctypes.get_errno()
-		print("traced", flush=True)
-		time.sleep(1000)
-	PY
-	others=("$!" "${others[@]}")
-	eventually grep -q traced "traced.$1"
-}
-
-@test "who traces one of them, and is traced himself, neither keeps the lock nor has the node given up" {
-	both
-	hold
-	tracer "$(cat backend1)"
-	tracer "${others[0]}"
-	killed "$runner"
-	HOLDFAST_LOCKD_SOCKET=$dir/b.sock holdfast lock run --wait 60 "$mine" -- true
-	run ! grep -s "^State:[[:space:]][^ZX]" "/proc/$(cat backend2)/status"
-	# Killed, and held at its exit.
-	grep "^State:[[:space:]]t" "/proc/$(cat backend1)/status"
-	is_active a
-	run ! logged a "given up"
-}
-
-@test "an unreaped process in a PID namespace of the command does not have the node given up" {
-	both
-	LAST='exec unshare --pid --fork sleep 1000' hold
-	# The first process of the namespace.
-	inside() {
-		for inner in $(in_hierarchy cat "/mnt/$(group_of "$(cat backend1)")/all/cgroup.procs"); do
-			space=$(readlink "/proc/$inner/ns/pid") || continue
-			[ "$space" = "$(readlink /proc/self/ns/pid)" ] || return 0
-		done
-		return 1
-	}
-	eventually inside
-	python3 - "$inner" >placed 3>&- <<-'PY' &
-		import ctypes, os, sys, time
-		space = os.open(f"/proc/{sys.argv[1]}/ns/pid", os.O_RDONLY)
-		assert ctypes.CDLL(None).setns(space, 0x20000000) == 0
-		if os.fork():
-		    print("placed", flush=True)
-		time.sleep(1000)
-	PY
-	others+=("$!")
-	eventually grep -q placed placed
-	killed "$runner"
-	taken_over
-	is_active a
-	run ! logged a "given up"
-}
-
 @test "what forks without a pause is ended" {
 	both
 	cat >forks.py <<-'PY'
@@ -184,46 +127,6 @@ tracer() {
 	eventually test -e forks
 	killed "$runner"
 	taken_over
-}
-
-# A file system that answers nothing, of a user.
-silent_fuse() {
-	mkdir silent
-	python3 - >served 3>&- <<-'PY' &
-		import ctypes, os, struct, time
-		fuse = os.open("/dev/fuse", os.O_RDWR)
-		libc = ctypes.CDLL(None, use_errno=True)
-		options = f"fd={fuse},rootmode=40000,user_id=65534,group_id=65534,allow_other".encode()
-		assert libc.mount(b"silent", b"silent", b"fuse", 0, options) == 0, ctypes.get_errno()
-		unique = struct.unpack_from("<IIQ", os.read(fuse, 1 << 17))[2]
-		os.write(fuse, struct.pack("<IiQIIIIHHIIHHI28x", 80, 0, unique, 7, 31, 0, 0, 0, 0, 4096, 1, 0, 0, 0))
-		print("served", flush=True)
-		os.read(fuse, 1 << 17)
-		print("asked", flush=True)
-		time.sleep(1000)
-	PY
-	others+=("$!")
-	eventually grep -q served served
-}
-
-@test "a process that waits for a user's file system is ended, though SIGKILL does not do it" {
-	[ -e /dev/fuse ] || skip "no FUSE"
-	within=(unshare --mount --propagation private sh -c
-		'mount -t fusectl none /sys/fs/fuse/connections 2>/dev/null; exec "$@"' sh)
-	daemon a 1
-	within=()
-	daemon b 2
-	silent_fuse
-	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run "$mine" -- sh -c 'echo $$ >waits; exec cat silent/x' 3>&- &
-	runner=$!
-	others+=("$runner")
-	eventually grep -q asked served
-	cp waits backend1
-	cp waits backend2
-	killed "$runner"
-	taken_over
-	logged a "cut off FUSE file systems that do not answer"
-	umount --lazy silent
 }
 
 @test "without a control group: what is not promised is told; lock run is killed, and its process group ended" {

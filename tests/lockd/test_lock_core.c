@@ -77,6 +77,8 @@ static int node_does(unsigned node, const char *verb, char **words)
 		lw_disk(&world, node, strcmp(verb, "disk-good") == 0);
 	else if (strcmp(verb, "data-gone") == 0 || strcmp(verb, "data-good") == 0)
 		world.nodes[node - 1].data_is_gone = strcmp(verb, "data-gone") == 0;
+	else if (strcmp(verb, "packages") == 0)
+		world.nodes[node - 1].runs_packages = true;
 	else if (strcmp(verb, "no-guard") == 0)
 		world.nodes[node - 1].has_no_guard = 1;
 	else if (strcmp(verb, "member-timeout") == 0)

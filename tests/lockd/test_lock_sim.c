@@ -351,6 +351,7 @@ static void view_one(uint64_t seed)
 	world.keeps_keys = !is_mixed;
 	for (unsigned i = 0; i < LW_NODES - (unsigned)is_mixed; i++) {
 		world.nodes[i].is_clustered = 1;
+		world.nodes[i].runs_packages = i % 2 != 0;
 		world.nodes[i].has_watchdog = 0;
 	}
 	while (sim_ms(&world.sim) < STORM_MS && !world.sim.violation[0]) {

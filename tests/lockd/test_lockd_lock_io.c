@@ -298,15 +298,6 @@ void lock_run_doubt_set(struct lock_run *, int)
 {
 }
 
-int lock_run_recall(const struct lock_run *)
-{
-	return 0;
-}
-
-void lock_run_doom(const struct lock_run *, const char *)
-{
-}
-
 void lock_run_end(struct lock_run *)
 {
 	kills++;

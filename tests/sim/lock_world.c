@@ -127,6 +127,8 @@ static void action_do(struct lw_world *world, struct lw_node *node,
 
 	if (node->is_clustered)
 		lw_views_check(world, node, action);
+	if (ask && ask->is_package)
+		lw_package_check(world, node, action);
 	if (action->kind == LOCK_ACTION_CLAIM)
 		claim_check(world, node, action);
 	switch (action->kind) {
@@ -268,6 +270,7 @@ static void adopt(struct lw_world *world, struct lw_node *node, struct lw_ask *a
 				    .job = ask->job,
 				    .slot = ask->slot,
 				    .term = ask->term,
+				    .is_package = ask->is_package,
 				    .told = &world->slots[ask->slot].terms[ask->term - 1] };
 
 	sim_say(&world->sim, "n%u: %s: adopted, term %" PRIu64, node->node, ask->name, ask->term);
@@ -372,6 +375,7 @@ void lw_ask(struct lw_world *world, unsigned number, const char *name, int64_t w
 	ask->run_ms = run_ms;
 	ask->deaf = deaf;
 	ask->stuck = stuck;
+	event.is_package = ask->is_package = node->is_clustered && node->runs_packages;
 	event.job = ask->job;
 	if (wait_ms >= 0)
 		event.wait_until = mono_add_ms(clock_of(node, sim_ms(&world->sim)), wait_ms);
@@ -501,6 +505,7 @@ static void node_stop(struct lw_world *world, struct lw_node *node)
 {
 	struct lock_event event = { .kind = LOCK_EVENT_STOP };
 
+	lw_packages_end(world, node);
 	lw_step(world, node, &event);
 	if (lock_core_is_busy(&node->core) || lw_rests(world, node))
 		return;

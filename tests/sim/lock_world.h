@@ -57,6 +57,7 @@ enum lw_state {
 struct lw_ask {
 	unsigned guard;
 	int in_use, is_break, has_client, told_held, killing, gone_due;
+	bool is_package;
 	int is_old; /* of a former lockd, until this one is active */
 	uint32_t slot;
 	uint64_t term, lost_in;
@@ -90,6 +91,7 @@ struct lw_node {
 	uint32_t machine_id; /* what it believes to be */
 	uint32_t first;	     /* incarnation of this boot; 0: none yet */
 	int disk_ok, has_watchdog;
+	bool runs_packages; /* under clusterd, its commands are packages */
 	int64_t pill_ms; /* when a reset pill reaches it; INT64_MAX: none */
 	struct sim_machine hardware;
 	/* What it publishes. */

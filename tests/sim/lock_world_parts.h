@@ -32,6 +32,10 @@ void lw_adopt(struct lw_world *world, struct lw_node *node);
 void lw_views_run(struct lw_world *world, struct lw_node *node);
 
 /* For the oracles: an action of a core; a write under that term of "db" was accepted. */
+/* packaged, or the keepers, stop all packages of the node. */
+void lw_packages_end(struct lw_world *world, const struct lw_node *node);
+void lw_package_check(struct lw_world *world, const struct lw_node *node,
+		      const struct lock_action *action);
 void lw_views_check(struct lw_world *world, const struct lw_node *node,
 		    const struct lock_action *action);
 void lw_views_write(struct lw_world *world, uint64_t term);

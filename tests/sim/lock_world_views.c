@@ -117,6 +117,14 @@ static void tell(struct lw_world *world, struct lw_node *node, mono_t now)
 		node->clusterd.is_attached = 0;
 }
 
+void lw_packages_end(struct lw_world *world, const struct lw_node *node)
+{
+	for (size_t i = 0; i < LW_ASKS; i++)
+		if (node->asks[i].in_use && node->asks[i].is_package)
+			lw_process_ends(world, node->asks[i].process,
+					sim_ms(&world->sim) + STOP_MS * 3 / 4);
+}
+
 void lw_views_run(struct lw_world *world, struct lw_node *node)
 {
 	const mono_t now = sim_clock(&node->hardware, world->sim.now_ns);
@@ -135,6 +143,10 @@ void lw_views_run(struct lw_world *world, struct lw_node *node)
 		lw_machine_end(world, node);
 		return;
 	}
+	/* packaged goes by the lease, whether lockd runs or not. */
+	if (!own->view.since || node->is_halted ||
+	    (!world->freezes && mono_reached(now, own->view.until)))
+		lw_packages_end(world, node);
 	if ((sim_ms(&world->sim) + 11 * node->node) % BEAT_MS)
 		return;
 	if (!node->is_cut)
@@ -160,6 +172,19 @@ void lw_views_check(struct lw_world *world, const struct lw_node *node,
 	    !has_ended(world, node->node, action->epoch, world->view.epoch))
 		sim_violated(&world->sim, "node %u is a member, and loses its lock (%s)",
 			     node->node, lock_why_word(action->why));
+}
+
+/* H4 */
+void lw_package_check(struct lw_world *world, const struct lw_node *node,
+		      const struct lock_action *action)
+{
+	const bool kills_for_view = action->kind == LOCK_ACTION_KILL &&
+				    action->why == LOCK_WHY_VIEW;
+
+	if (action->kind == LOCK_ACTION_END ||
+	    (kills_for_view && !has_ended(world, node->node, action->epoch, world->view.epoch)))
+		sim_violated(&world->sim, "lockd of node %u ends a package whose lock is not lost",
+			     node->node);
 }
 
 void lw_views_write(struct lw_world *world, uint64_t term)

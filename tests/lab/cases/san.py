@@ -91,7 +91,7 @@ def retire(lab, pair, sound, dead, fault):
     for guest in (a, b):
         guest.wait_mark("data disk .* is lost", within=PATIENCE, after=began)
     run(b, "lvm vgreduce --removemissing --force vg && lvm lvconvert -y -m0 vg/rows && holdfast package stop db")
-    lab.check(b"could not be flushed" in b.fetch("/run/log.txt"), "the package's log tells of the dead disk")
+    lab.check(b"is dead, and counts as free" in b.fetch("/run/log.txt"), "the package's log tells of the dead disk")
     pair.on_both(f"udevadm settle; test -b {dead}")
     run(b, f"umask 077; grep -v {dead} /var/lib/holdfast/cluster.conf >/root/next.conf && cmapplyconf -f -C /root/next.conf")
     run(b, "until holdfast package start db -n b; do sleep 5; done")
