@@ -279,8 +279,7 @@ int device_has_byte(const char *number, dev_t disk, uint64_t offset)
 	       offset / SECTOR_BYTES - strtoull(start, NULL, 10) < strtoull(size, NULL, 10);
 }
 
-/* Call `found` for each device that this one is made of directly. */
-static void parts_each(const char *number, device_found *found, void *context)
+void device_parts_each(const char *number, device_found *found, void *context)
 {
 	char below[DEVICE_NUMBER_BYTES], pattern[64];
 	glob_t slaves = { 0 };
@@ -313,7 +312,7 @@ static void descend(const char *number, void *context)
 	if (!number[0])
 		return;
 	descent->found(number, descent->context);
-	parts_each(number, descend, context);
+	device_parts_each(number, descend, context);
 }
 
 void device_stack_each(const char *number, device_found *found, void *context)
@@ -341,7 +340,7 @@ int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsig
 	for (unsigned i = 0; i < count; i++)
 		if (strcmp(number, disks[i]) == 0)
 			return 1;
-	parts_each(number, part_tally, &tally);
+	device_parts_each(number, part_tally, &tally);
 	return tally.parts && tally.parts_on == tally.parts;
 }
 

@@ -85,6 +85,9 @@ int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsig
 typedef void device_found(const char *number, void *context);
 void device_stack_each(const char *number, device_found *found, void *context);
 
+/* Call `found` for each device that this one is made of directly; with "" for an unreadable one. */
+void device_parts_each(const char *number, device_found *found, void *context);
+
 /* Call `found` for each other device that lies on them. */
 void devices_on_each(char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,
 		     void (*found)(const char *node, void *context), void *context);

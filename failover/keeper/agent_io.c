@@ -348,10 +348,7 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 	if (*device == '-')
 		return err_set(err, RC_CONFIG, "name it as /dev/disk/by-uuid or by-label has it",
 			       "device %.100s: only mount knows which device that is", device);
-	return file_system_agent_validate(resource, err) ?: storage_owner_check(keeper, device, err)
-		       ?: file_system_source_check(
-				  keeper, device,
-				  package_mount_options(resource), err);
+	return file_system_validate(keeper, resource, err);
 }
 
 static int is_same_address(const char *a, const char *b)
@@ -386,7 +383,7 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 
 	agent_prepare(&agent, keeper, resource);
 	if (settings_check(keeper, resource, err) || mask_check(&agent, err) ||
-	    bare_validate(keeper->package, resource, err) || mount_secret_validate(resource, err))
+	    mount_secret_validate(resource, err))
 		return err->rc;
 	if (agent.form != AGENT_OCF)
 		return trust_check(agent.path, TRUST_PROGRAM, err) ?: executable_check(agent.path, err) ?: boot_check(&agent, err);
@@ -453,16 +450,14 @@ enum agent_sight agent_after_crash(const struct keeper *keeper, const struct res
 	return status == OCF_NOT_RUNNING && !agent.is_unsure ? AGENT_ABSENT : AGENT_AILS;
 }
 
-/* A probe costs as much as a start, and a takeover waits for it. An address has no process, and a free device no mount. */
+/* A probe costs as much as a start, and a takeover waits for it. An address has no process, and a
+ * mount point that has passed its checks has no mount. */
 static int start_prepare(const struct keeper *keeper, const struct resource *resource,
 			 struct err *err)
 {
-	const struct resource_use use = resource_use(resource);
-	const int rc = file_system_agent_take(keeper, resource, err);
-
-	if (rc == RC_UNSUPPORTED || use.address || (use.device && rc == 0))
-		return rc;
-	return stray_stop(keeper, resource, err) ?: file_system_agent_take(keeper, resource, err);
+	if (package_mount_point(resource))
+		return file_system_agent_take(keeper, resource, err);
+	return resource_use(resource).address ? 0 : stray_stop(keeper, resource, err);
 }
 
 /* A takeover would wait for the monitor too, and that of these two agents only asks the kernel. */
@@ -647,7 +642,7 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 	struct err ignored;
 	int status;
 
-	if (file_system_agent_stop_prepare(keeper, resource, err))
+	if (file_system_stop(keeper, resource, err))
 		return RC_STATE;
 	agent_prepare(&agent, keeper, resource);
 	agent.limit_ms = resource->monitor_ms;
@@ -729,10 +724,9 @@ static int remains_end(const struct keeper *keeper, const struct resource *resou
 {
 	if (crash_stop_finish(resource, err))
 		return STOP_UNCONFIRMED;
-	return agent_address_end(resource, err) ?: file_system_agent_end(keeper, resource, err) ?: unit_stray_stop(resource_use(resource).unit, err);
+	return agent_address_end(resource, err) ?: file_system_stop(keeper, resource, err) ?: unit_stray_stop(resource_use(resource).unit, err);
 }
 
-/* Filesystem misses some users, as those in a subvolume of btrfs. LVM-activate ends none. */
 static int remains_force(const struct keeper *keeper, const struct resource *resource,
 			 struct err *err)
 {
@@ -740,8 +734,7 @@ static int remains_force(const struct keeper *keeper, const struct resource *res
 	if (package_agent_setting(resource, "docker", "image"))
 		environment_set("OCF_RESKEY_force_kill", "true");
 	unit_stray_kill(resource_use(resource).unit);
-	volumes_agent_free(keeper, resource);
-	return file_system_agent_end(keeper, resource, err);
+	return file_system_stop(keeper, resource, err);
 }
 
 const struct resource_driver agent_driver = {
@@ -752,10 +745,8 @@ const struct resource_driver agent_driver = {
 	.start = agent_start,
 	.check = agent_check,
 	.stop = agent_stop,
-	.stop_begin = file_system_agent_check, /* for the mark's sake */
 	.stop_force = remains_force,
 	.stop_hung = agent_stop_killed,
-	.stop_finish = file_system_fuse_end,
 	.stop_end = remains_end,
 	.strays_end = strays_stop_early,
 };

@@ -1,233 +1,108 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * file_system_io.c - a file system as a resource: `fs_name`.
+ * file_system_io.c - a file system as a resource: `fs_name`, and the agent Filesystem.
  *
- * Caller: the keeper, through file_system_driver; agent_io.c, for the agent Filesystem.
+ * Callers: the keeper, through file_system_driver; agent_io.c.
  *
- * A block device must be free before the mount. So all its later mounts stem from ours, and the stop ends them all
- * (S11). Other sources (NFS, a bind mount) may share their file system, and only the mount on the directory is ended.
+ * A block device must be free before the mount. So all later mounts of the device stem from the
+ * package's mount, and the stop ends them all (S11). Other sources, such as NFS or a bind mount,
+ * may share their file system with strangers, so there the stop ends only the package's mount.
  *
- * An admin may mount something else on the directory, in maintenance or while the package is detached. So the mark says what
- * was mounted. Anything else fails the check (S12), and the stop leaves it alone unless it covers the package's mount.
+ * The agent Filesystem runs its own fsck and mount. Everything else is the same for both forms.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/path.h"
-#include "failover/client/awake_io.h"
 #include "failover/client/device_name_io.h"
+#include "failover/keeper/dependants_io.h"
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/mount_record_io.h"
 #include "failover/keeper/mount_secret_io.h"
 #include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/source_io.h"
 #include "failover/keeper/storage.h"
-#include "failover/keeper/taken_io.h"
 #include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
-#include "host/clock.h"
-#include "host/device.h"
-#include "host/mount_point.h"
-#include "host/mounted.h"
-#include "host/mounts.h"
+#include "host/device_free.h"
 #include "host/trust.h"
 
-/* ---- what it is ---- */
-
-int file_system_source_check(const struct keeper *keeper, const char *name, const char *options,
-			     struct err *err)
+/* What is to be mounted, as the package's file has it. nullptr for other agents. */
+static const char *source_name(const struct resource *resource)
 {
-	return source_name_check(keeper, name, err) ?: source_end_check(keeper, name, options, err);
+	return resource->kind == RESOURCE_FILE_SYSTEM ? resource->name
+						      : resource_use(resource).source;
 }
 
-int file_system_is_exposed(const char *directory)
+/* ---- the mount point ---- */
+
+bool file_system_is_exposed(const char *path)
 {
 	struct err ignored;
 	int is_foreign = 0;
-	const int folder = trust_parent_open(directory, 0, &is_foreign, NULL, &ignored);
+	const int parent = trust_parent_open(path, 0, &is_foreign, nullptr, &ignored);
 
-	if (folder >= 0)
-		close(folder);
+	if (parent >= 0)
+		close(parent);
 	return is_foreign;
 }
 
-/* Validation finds the links of this machine. Those of a shared disk show only at the start. */
-static int links_check(const char *source, const char *directory, struct err *err)
+/* The owner of a directory above the mount point could swap it for a link to /etc, and gain root.
+ * A device or a tmpfs of `fs_name` is mounted by descriptor. Mount helpers and agents go by the
+ * path, so for them that is refused. */
+static bool mounts_by_path(const struct resource *resource)
 {
-	if (source_is_path(source) && trust_mount_check(source, err))
+	const char *name = resource->name;
+	struct stat found;
+
+	if (resource->kind != RESOURCE_FILE_SYSTEM)
+		return true;
+	if (name[0] != '/')
+		return !device_name_is_tag(name) && !package_mount_is_in_memory(resource);
+	return name[1] == '/' || (stat(name, &found) == 0 && !S_ISBLK(found.st_mode));
+}
+
+static int paths_check(const struct resource *resource, struct err *err)
+{
+	const char *name = source_name(resource), *directory = package_mount_point(resource);
+	struct err ignored;
+	int is_foreign = 0;
+
+	if (mounts_by_path(resource)) {
+		const int fd = trust_folder_open(directory, 0, &is_foreign, &ignored);
+
+		if (fd >= 0)
+			close(fd);
+	}
+	if (is_foreign)
+		return err_set(err, RC_CONFIG,
+			       "mount it below directories of root, such as /srv, and put a link "
+			       "in its old place",
+			       "%.200s: lies below a folder of another user, or one like /tmp, so "
+			       "that user could redirect the mount",
+			       directory);
+	if (name && source_is_path(name) && trust_mount_check(name, err))
 		return err->rc;
 	return trust_mount_check(directory, err);
 }
 
-static int exposed_refuse(const char *directory, const char *what, struct err *err)
+/* The rules for a package's file compare paths as they are written. `point` has no links. */
+static int hiding_check(const struct keeper *keeper, const char *point, struct err *err)
 {
-	return err_set(
-		err, RC_CONFIG,
-		"mount it below folders of root, such as /srv, and put a link in its old place",
-		"%.200s: lies below a folder of another user, or one like /tmp; he could redirect "
-		"%s",
-		directory, what);
-}
-
-/* S11: the stop finds a mount without a block device only by its path. A device may appear later. */
-static int path_is_needed(const struct resource *resource)
-{
-	const char *source = resource->name;
-	struct stat found;
-
-	if (source[0] != '/')
-		return !device_name_is_tag(source) && !package_mount_is_in_memory(resource);
-	return source[1] == '/' || (stat(source, &found) == 0 && !S_ISBLK(found.st_mode));
-}
-
-/* The agent goes by the path. So nobody else may be able to change a name on it, also behind a link of root. */
-static int agent_paths_check(const char *device, const char *directory, struct err *err)
-{
-	struct err ignored;
-	int is_foreign = 0;
-	const int folder = trust_folder_open(directory, 0, &is_foreign, &ignored);
-
-	if (folder >= 0)
-		close(folder);
-	if (is_foreign)
-		return exposed_refuse(directory, "the agent's mount", err);
-	return links_check(device, directory, err);
-}
-
-int file_system_agent_validate(const struct resource *resource, struct err *err)
-{
-	const char *device = package_agent_setting(resource, "Filesystem", "device");
-	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
-
-	return directory ? agent_paths_check(device ?: "", directory, err) : 0;
-}
-
-/* Is the mount what a start would make now? */
-static int is_named_so(const struct keeper *keeper, const char *name, const struct mounted *mounted,
-		       char number[DEVICE_NUMBER_BYTES])
-{
-	char source[PATH_MAX];
-	struct err ignored;
-
-	return source_resolve(keeper, name, source, &ignored) == 0 &&
-	       device_number(source, number, &ignored) == 0 && mounted_is_of(mounted, number) &&
-	       source_identity_check(keeper, name, source, &ignored) == 0;
-}
-
-/* A volume that was activated again may have another number. */
-static int is_renumbered(const struct keeper *keeper, const char *name, const struct taken *taken,
-			 const struct mounted *mounted, char number[DEVICE_NUMBER_BYTES])
-{
-	return taken->number[0] && taken->origin &&
-	       (device_is_gone(taken->number, taken->sequence) || !taken_may_be_used(taken)) &&
-	       is_named_so(keeper, name, mounted, number);
-}
-
-/* Let the mark follow a btrfs to another device. S12: one that was mounted anew may be a copy. */
-static void successor_note(const struct keeper *keeper, const struct resource *resource,
-			   struct taken *taken, const struct mounted *top)
-{
-	char number[DEVICE_NUMBER_BYTES];
-	struct err ignored;
-	int is_named;
-
-	if (!taken->former || !taken_is(taken, top))
-		return;
-	is_named = is_named_so(keeper, taken->source, top, number);
-	if ((!is_named && !taken_btrfs_lasts(taken)) ||
-	    storage_cache_add(keeper, resource, taken->number, &ignored))
-		return;
-	taken->former = NULL;
-	if (taken_write(keeper, resource, taken->number, top, taken->source, taken->point,
-			&ignored) == 0 &&
-	    !is_named)
-		keeper_say("%s: its btrfs has moved to device %s; see that %s leads there on each "
-			   "node, or no start will find it",
-			   taken->point, taken->number, taken->source);
-}
-
-/* Does the mount tell what the mark lacks? A btrfs has other numbers when the admin has mounted it again. */
-static int has_news(const struct taken *taken, const struct mounted *top)
-{
-	return !taken->origin || (top->is_fuse && !taken->fuse) || taken_is_remade(taken, top) ||
-	       (top->btrfs[0] && !taken->former && !taken_btrfs_lasts(taken));
-}
-
-/* S11: copies of the former mount may be left. Then no single number finds all, and none is noted. */
-static void news_note(const struct keeper *keeper, const struct resource *resource,
-		      const struct taken *taken, struct mounted top)
-{
-	struct err ignored;
-
-	top.is_anonymous &= !taken_is_remade(taken, &top);
-	taken_write(keeper, resource, taken->number, &top, taken->source, taken->point, &ignored);
-}
-
-/* Read the mark, after it has learnt what is mounted. Returns how many mounts the directory has. */
-static size_t taken_look(const struct keeper *keeper, const struct resource *resource,
-			 struct taken *taken, struct mounted stack[MOUNTED_MAX])
-{
-	const size_t count = taken_read(keeper, resource, taken) ? mounted_at(taken->point, stack)
-								 : 0;
-	const struct mounted *top = &stack[count ? count - 1 : 0];
-	const char *name = package_agent_setting(resource, "Filesystem", "device")
-				   ?: resource->name;
-	char number[DEVICE_NUMBER_BYTES];
-	struct err ignored;
-
-	if (count && has_news(taken, top) && taken_is(taken, top))
-		news_note(keeper, resource, taken, *top);
-	else if (count && !taken_is(taken, top) &&
-		 is_renumbered(keeper, name, taken, top, number) &&
-		 storage_cache_add(keeper, resource, number, &ignored) == 0)
-		taken_write(keeper, resource, number, top, name, taken->point, &ignored);
-	else
-		return count;
-	return taken_read(keeper, resource, taken) ? count : 0;
-}
-
-/* S11: without this the stop would miss copies of the mount, and a daemon of FUSE. So nothing may begin to write. */
-static int noted_check(const struct taken *taken, struct err *err)
-{
-	return taken->origin ? 0
-			     : err_set(err, RC_STATE, "make room in /run",
-				       "%.200s: its mount cannot be noted", taken->point);
-}
-
-static int top_check(const struct taken *taken, const struct mounted *stack, size_t count,
-		     struct err *err)
-{
-	const struct mounted *top = mounted_visible(taken->point, stack, count);
-	struct stat found;
-
-	/* S1: where the kernel cannot tell, the mount has seemed visible. */
-	if (top && taken_is(taken, top) && !taken->former)
-		return stat(taken->point, &found)
-			       ? err_set(err, RC_STATE, "see dmesg", "%.200s: %s", taken->point,
-					 strerror(errno))
-			       : noted_check(taken, err);
-	return err_set(err, RC_STATE, "see findmnt, save what was written there, and unmount it",
-		       "%.200s: %s", taken->point,
-		       top ? "something else is mounted there"
-			   : "is hidden by a mount on a folder above it");
-}
-
-/* The rules for a package's file compare paths as they are written. Here all links are followed. */
-static int own_files_check(const struct keeper *keeper, const char *point, struct err *err)
-{
-	static const char *const folders[] = { PACKAGE_FORBIDDEN_FOLDERS };
+	static const char *const forbidden[] = { PACKAGE_FORBIDDEN_FOLDERS };
 	char real[PATH_MAX];
 
-	for (size_t f = 0; f < sizeof folders / sizeof *folders; f++)
-		if (paths_overlap(realpath(folders[f], real) ?: folders[f], point))
+	for (size_t i = 0; i < sizeof forbidden / sizeof *forbidden; i++)
+		if (paths_overlap(realpath(forbidden[i], real) ? real : forbidden[i], point))
 			return err_set(err, RC_UNSUPPORTED, "mount it elsewhere",
 				       "%.200s: a mount there would hide files in %s", point,
-				       folders[f]);
+				       forbidden[i]);
 	if (keeper_log_resolve(keeper, real, err))
 		return err->rc;
 	if (path_is_below(real, point))
@@ -235,22 +110,82 @@ static int own_files_check(const struct keeper *keeper, const char *point, struc
 			       "%.200s: the package's log would lie inside, and keep it from being "
 			       "unmounted",
 			       point);
+	if (mounted_below(point))
+		return err_set(err, RC_UNSUPPORTED,
+			       "see findmnt; mount the outer one first, by a dependency",
+			       "%.200s: a mount there would hide another that lies inside", point);
 	return 0;
 }
 
-/* A mount that is hidden takes no writes any more, and cannot be unmounted. */
-static int nesting_check(const struct keeper *keeper, const char *point, struct err *err)
+struct mount_point {
+	int fd;
+	char handle[48]; /* a path for the descriptor, which also works in a child */
+	int is_foreign;	 /* another user owns a directory on the way */
+};
+
+/* Open the mount point, and make it if it is missing. Its real path goes into the record. */
+static int point_open(const struct resource *resource, struct mount_point *point,
+		      struct mount_record *record, struct err *err)
 {
-	if (own_files_check(keeper, point, err))
+	const char *directory = package_mount_point(resource);
+
+	point->fd = trust_folder_open(directory, 0755, &point->is_foreign, err);
+	if (point->fd < 0)
 		return err->rc;
-	if (!mounted_below(point))
-		return taken_outer_check(keeper, point, err);
-	return err_set(err, RC_UNSUPPORTED,
-		       "see findmnt; mount the outer one first, by a dependency",
-		       "%.200s: a mount there would hide another that lies inside", point);
+	snprintf(point->handle, sizeof point->handle, "/proc/%d/fd/%d", (int)getpid(), point->fd);
+	if (readlink(point->handle, record->point, sizeof record->point - 1) > 0)
+		return 0;
+	err_set(err, RC_CONFIG, "check that path", "%s: %s", directory, strerror(errno));
+	close(point->fd);
+	return err->rc;
 }
 
-/* ---- the driver ---- */
+/* Such files may be what a program has written while the disk was on another node. */
+static void hidden_files_report(const struct mount_point *point, const char *path)
+{
+	char pattern[sizeof point->handle + 2];
+	glob_t entries = {};
+
+	snprintf(pattern, sizeof pattern, "%s/*", point->handle);
+	if (glob(pattern, GLOB_NOSORT, nullptr, &entries) == 0)
+		keeper_say("%s: is not empty, and the mount hides its files", path);
+	globfree(&entries);
+}
+
+/* ---- validate ---- */
+
+int file_system_validate(const struct keeper *keeper, const struct resource *resource,
+			 struct err *err)
+{
+	const char *name = source_name(resource);
+
+	if (!package_mount_point(resource) || !name)
+		return 0;
+	if (paths_check(resource, err) || storage_owner_check(keeper, name, err) ||
+	    source_name_check(keeper, name, err))
+		return err->rc;
+	return source_options_check(keeper, name, package_mount_options(resource), err);
+}
+
+static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	char source[PATH_MAX];
+	struct stat found;
+
+	if (stat(resource->fs.directory, &found) == 0 && !S_ISDIR(found.st_mode))
+		return err_set(err, RC_CONFIG, "check fs_directory", "%s: is no directory",
+			       resource->fs.directory);
+	if (file_system_validate(keeper, resource, err) || mount_secret_validate(resource, err))
+		return err->rc;
+	/* An earlier resource or a dependency may provide the source. */
+	if (resource != keeper->package->resources || keeper->package->dependencies_count)
+		return 0;
+	if (source_resolve(keeper, resource->name, source, err))
+		return err->rc;
+	return copies_name_check(keeper, resource->name, source, err);
+}
+
+/* ---- the proof that a takeover needs ---- */
 
 static int is_guarded(const struct keeper *keeper, const struct resource *resource)
 {
@@ -270,275 +205,382 @@ static unsigned needs(const struct keeper *keeper, const struct resource *resour
 	return group ? volumes_driver.needs(keeper, group) : PROVEN_PROCESSES;
 }
 
-/* S5: the mark may have followed the admin to another device. One that is gone takes no writes. */
+/* S5: the mount may have moved to another device since the start. */
 unsigned file_system_needs_now(const struct keeper *keeper, const struct resource *resource)
 {
-	struct taken taken = { 0 };
+	struct mount_record record;
 
-	if (!package_mount_point(resource) || !taken_read(keeper, resource, &taken) ||
-	    !taken.number[0] || device_is_gone(taken.number, taken.sequence))
+	if (!package_mount_point(resource) || !mount_record_read(keeper, resource, &record) ||
+	    !record.device[0] || device_is_gone(record.device, record.sequence))
 		return 0;
-	return storage_number_is_guarded(keeper, taken.number) ? 0 : PROVEN_PROCESSES;
+	return storage_number_is_guarded(keeper, record.device) ? 0 : PROVEN_PROCESSES;
 }
 
-static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
+uint64_t file_system_writes(const struct keeper *keeper, const struct resource *resource)
 {
-	char source[PATH_MAX];
-	struct stat found;
+	struct mount_record record;
 
-	if (stat(resource->fs.directory, &found) == 0 && !S_ISDIR(found.st_mode))
-		return err_set(err, RC_CONFIG, "check fs_directory", "%s: is no directory",
-			       resource->fs.directory);
-	if (path_is_needed(resource) && file_system_is_exposed(resource->fs.directory))
-		return exposed_refuse(resource->fs.directory, "a mount that has no device", err);
-	if (links_check(resource->name, resource->fs.directory, err) ||
-	    mount_secret_validate(resource, err) || bare_validate(keeper->package, resource, err) ||
-	    storage_owner_check(keeper, resource->name, err) ||
-	    file_system_source_check(keeper, resource->name, resource->fs.mount_options, err))
-		return err->rc;
-	/* What starts before it may bring its source. */
-	if (resource != keeper->package->resources || keeper->package->dependencies_count)
+	if (!mount_record_read(keeper, resource, &record) || !record.device[0])
 		return 0;
-	return source_resolve(keeper, resource->name, source, err)
-		       ?: source_tag_check(keeper, resource->name, source, err);
+	return device_writes(record.device);
+}
+
+/* ---- monitor ---- */
+
+/* The record of a resource, and what is on its mount point now. */
+struct observation {
+	struct mount_record record;
+	struct mounted mounts[MOUNTED_MAX]; /* the topmost is last */
+	size_t count;
+};
+
+/* True if a start would mount this very device now. */
+static bool name_leads_to(const struct keeper *keeper, const char *name,
+			  const struct mounted *mount, char source[PATH_MAX])
+{
+	char number[DEVICE_NUMBER_BYTES];
+	struct err ignored;
+
+	return source_resolve(keeper, name, source, &ignored) == 0 &&
+	       device_number(source, number, &ignored) == 0 && mounted_is_of(mount, number) &&
+	       source_identity_check(keeper, name, source, &ignored) == 0;
+}
+
+static bool former_device_is_free(const struct mount_record *record)
+{
+	struct err ignored;
+
+	return record->has_moved || device_is_gone(record->device, record->sequence) ||
+	       (storage_node_is(record->node, record->device) &&
+		device_may_be_used(record->node, &ignored) == 0);
+}
+
+/* Let the record learn the mount after a start, and follow it to another device number. That
+ * happens when the admin activates a volume again in maintenance, and with `btrfs replace`. */
+static int record_update(const struct keeper *keeper, const struct resource *resource,
+			 struct mount_record *record, const struct mounted *top, struct err *err)
+{
+	const char *name = source_name(resource);
+	char source[PATH_MAX];
+
+	if (mount_record_matches(record, top)) {
+		if (record->mount.origin && !record->has_moved &&
+		    record->incarnation == btrfs_incarnation(record->btrfs))
+			return 0;
+		if (record->has_moved && !name_leads_to(keeper, name, top, source))
+			keeper_say("%s: its btrfs has moved to device %s; see that %s leads there "
+				   "on each node, or no start will find it",
+				   record->point, record->device, name);
+	} else if (!record->device[0] || !record->mount.origin || !former_device_is_free(record) ||
+		   !name_leads_to(keeper, name, top, source) ||
+		   !mount_record_set_device(record, source)) {
+		return 0;
+	}
+	mount_record_set_mount(record, top);
+	caches_note(keeper, record->node, record->unguarded);
+	return mount_record_write(keeper, resource, record, err);
+}
+
+/* Fails only if the record cannot be saved. Without a record, its point is "". */
+static int observe(const struct keeper *keeper, const struct resource *resource,
+		   struct observation *seen, struct err *err)
+{
+	seen->count = 0;
+	if (mount_record_read(keeper, resource, &seen->record))
+		seen->count = mounted_at(seen->record.point, seen->mounts);
+	if (!seen->count)
+		return 0;
+	return record_update(keeper, resource, &seen->record, &seen->mounts[seen->count - 1], err);
+}
+
+/* S12: the path must lead to the package's mount, or its programs write somewhere else. */
+static int path_check(const struct observation *seen, struct err *err)
+{
+	const char *point = seen->record.point;
+	const struct mounted *visible = mounted_visible(point, seen->mounts, seen->count);
+
+	if (visible && mount_record_matches(&seen->record, visible))
+		return 0;
+	return err_set(err, RC_STATE, "see findmnt, save what was written there, and unmount it",
+		       "%.200s: %s", point,
+		       visible ? "something else is mounted there"
+			       : "is hidden by a mount on a directory above it");
 }
 
 static int check(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	const char *directory = resource->fs.directory, *options = resource->fs.mount_options;
-	char node[DEVICE_NODE_BYTES];
-	struct mounted stack[MOUNTED_MAX];
-	struct taken taken = { 0 };
-	const size_t count = taken_look(keeper, resource, &taken, stack);
+	const char *directory = resource->fs.directory;
+	struct observation seen;
+	struct stat found;
 
-	if (!count)
-		return err_set(err, RC_STATE, NULL, "%s: is not mounted", directory);
-	successor_note(keeper, resource, &taken, &stack[count - 1]);
-	if (top_check(&taken, stack, count, err))
+	if (observe(keeper, resource, &seen, err))
 		return err->rc;
-	if (!stack[count - 1].is_writable && !options_are_read_only(options))
+	if (!seen.count)
+		return err_set(err, RC_STATE, nullptr, "%s: is not mounted", directory);
+	if (path_check(&seen, err))
+		return err->rc;
+	if (stat(seen.record.point, &found))
+		return err_set(err, RC_STATE, "see dmesg", "%s: %s", directory, strerror(errno));
+	if (!seen.mounts[seen.count - 1].is_writable &&
+	    !options_are_read_only(resource->fs.mount_options))
 		return err_set(
 			err, RC_STATE,
 			"see dmesg; if it is meant to be read-only, give fs_mount_opt \"-o ro\"",
 			"%s: is read-only, or has failed", directory);
-	/* The cache has answered all that, even if the disk hangs. */
-	if (!taken.number[0])
+	/* The kernel's caches answer all of the above, even if the disk hangs. */
+	if (storage_node_is(seen.record.node, seen.record.device))
+		return device_answers(seen.record.node, err);
+	return 0;
+}
+
+/* Whether the file system is mounted at all, and healthy, is for the agent's monitor to say. */
+int file_system_agent_check(const struct keeper *keeper, const struct resource *resource,
+			    struct err *err)
+{
+	struct observation seen;
+
+	if (!package_mount_point(resource))
 		return 0;
-	if (device_node(taken.number, node) == 0)
-		return device_answers(node, err);
-	return access(taken.source, F_OK) == 0 ? device_answers(taken.source, err) : 0;
-}
-
-static int device_prepare(const struct keeper *keeper, const struct resource *resource,
-			  const char *name, const char *source, struct err *err)
-{
-	if (storage_caches_take(keeper, resource, name, source, err) ||
-	    storage_bearer_check(name, source, err))
+	if (observe(keeper, resource, &seen, err))
 		return err->rc;
-	/* S12: of disks that are not guarded, the first check may have read an old cache. */
-	return storage_is_guarded(keeper, source)
-		       ? storage_members_check(source, err)
-		       : source_identity_check(keeper, name, source, err);
+	return seen.count ? path_check(&seen, err) : 0;
 }
 
-/* Returns 0 if the folder has no name any more. */
-static int point_find(const char *handle, char point[PATH_MAX])
+bool file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource)
 {
-	const ssize_t length = readlink(handle, point, PATH_MAX - 1);
-
-	point[length > 0 ? length : 0] = '\0';
-	return length > 0;
-}
-
-/* The stop of a package ends all mounts of its file systems, so also one that is bound to a folder there.
- * S11: but it misses the copies of a mount without a device, and of FUSE. packages_check() has the rules; here a link is followed. */
-static int bound_check(const struct keeper *keeper, const char *source, const char *options,
-		       struct err *err)
-{
-	char real[PATH_MAX], inside[PATH_MAX + 1];
-
-	if (!options_bind(options) || !realpath(source, real))
-		return 0;
-	if (options_copy_inner_mounts(options) && taken_inner_check(keeper, real, err))
-		return err->rc;
-	snprintf(inside, sizeof inside, "%s/", real);
-	return taken_outer_check(keeper, inside, err);
-}
-
-/* Another user could swap a folder of his for a link to /etc. So below such a folder the mount goes by the descriptor. */
-static int folder_mount(const struct keeper *keeper, const struct resource *resource, int folder,
-			int is_foreign, struct err *err)
-{
-	char source[PATH_MAX], point[PATH_MAX], after[PATH_MAX];
-	char handle[48], number[DEVICE_NUMBER_BYTES] = "";
-	const char *directory = resource->fs.directory;
-	struct mounted stack[MOUNTED_MAX];
+	struct observation seen;
 	struct err ignored;
 
-	snprintf(handle, sizeof handle, "/proc/%d/fd/%d", (int)getpid(), folder);
-	if (!point_find(handle, point))
-		return err_set(err, RC_CONFIG, "check fs_directory", "%s: %s", directory,
-			       strerror(errno));
-	if (mounted_at(point, stack))
+	return observe(keeper, resource, &seen, &ignored) == 0 && seen.count &&
+	       seen.record.device[0] && path_check(&seen, &ignored) == 0;
+}
+
+/* ---- start ---- */
+
+/* Everything before fsck: check the mount point and the source, drop this node's cache of the
+ * devices, and save the record. */
+static int mount_prepare(const struct keeper *keeper, const struct resource *resource,
+			 const char *source, const struct mount_point *point,
+			 struct mount_record *record, struct err *err)
+{
+	const char *name = source_name(resource);
+	struct mounted mounts[MOUNTED_MAX];
+
+	if (mounted_at(record->point, mounts))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
-			       "%s: something is mounted there already", directory);
-	if (nesting_check(keeper, point, err) ||
-	    bound_check(keeper, resource->name, resource->fs.mount_options, err) ||
-	    source_resolve(keeper, resource->name, source, err) ||
-	    source_identity_check(keeper, resource->name, source, err) ||
-	    source_name_check(keeper, resource->name, err) ||
-	    source_end_check(keeper, source, resource->fs.mount_options, err))
+			       "%s: something is mounted there already",
+			       package_mount_point(resource));
+	if (hiding_check(keeper, record->point, err) || source_name_check(keeper, name, err) ||
+	    source_identity_check(keeper, name, source, err) ||
+	    source_options_check(keeper, source, package_mount_options(resource), err))
 		return err->rc;
-	if (device_number(source, number, &ignored) == 0) {
-		if (device_prepare(keeper, resource, resource->name, source, err) ||
-		    (!device_is_read_only(number) && fsck_run(resource, source, err)))
-			return err->rc;
-	} else if (is_foreign && !package_mount_is_in_memory(resource)) {
-		return path_is_needed(resource)
-			       ? exposed_refuse(directory, "a mount that has no device", err)
-			       : err_set(err, RC_CONFIG, "check fs_name",
-					 "%.200s: is no block device", source);
-	}
-	bare_close(resource, folder, point, source);
-	if (taken_write(keeper, resource, number, NULL, resource->name, point, err) ||
-	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
+	/* S12: the first check of the identity may have read an old cache. */
+	if (mount_record_set_device(record, source) &&
+	    (caches_take(keeper, name, source, record->unguarded, err) ||
+	     source_identity_check(keeper, name, source, err)))
 		return err->rc;
-	if (!point_find(handle, after) || strcmp(point, after) == 0)
-		return 0;
-	taken_write(keeper, resource, number, NULL, resource->name, after, &ignored);
-	return err_set(err, RC_STATE, "see who may write the folders above it",
-		       "%s: was renamed during the mount", directory);
+	if (point->is_foreign && !record->device[0] && !package_mount_is_in_memory(resource))
+		return err_set(err, RC_CONFIG, "check fs_name", "%.200s: is no block device",
+			       source);
+	if (!options_bind(package_mount_options(resource)))
+		hidden_files_report(point, record->point);
+	return mount_record_write(keeper, resource, record, err);
 }
 
 static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	struct mounted stack[MOUNTED_MAX];
-	struct taken taken = { 0 };
-	int folder, is_foreign, rc;
+	struct mount_record record = {};
+	struct mount_point point;
+	char source[PATH_MAX];
+	int rc;
 
-	if (taken_read(keeper, resource, &taken) && mounted_at(taken.point, stack))
-		return check(keeper, resource, err);
 	source_await(resource->name, (int64_t)keeper->package->mount_retries * MOUNT_AGAIN_MS);
-	if (links_check(resource->name, resource->fs.directory, err))
+	if (paths_check(resource, err) || source_resolve(keeper, resource->name, source, err) ||
+	    point_open(resource, &point, &record, err))
 		return err->rc;
-	folder = trust_folder_open(resource->fs.directory, 0755, &is_foreign, err);
-	if (folder < 0)
-		return err->rc;
-	rc = folder_mount(keeper, resource, folder, is_foreign, err);
-	close(folder);
-	return rc ?: check(keeper, resource, err);
+	rc = mount_prepare(keeper, resource, source, &point, &record, err);
+	if (!rc && record.device[0] && !device_is_read_only(record.device))
+		rc = fsck_run(resource, source, err);
+	if (!rc)
+		rc = mount_run(keeper, resource, source, point.is_foreign ? point.handle : nullptr,
+			       err);
+	close(point.fd);
+	return rc ? rc : check(keeper, resource, err);
 }
 
-/* An unmount of FUSE does not wait for the daemon, which may write back only then. The keeper ends this at the deadline. */
-int file_system_fuse_end(const struct keeper *keeper, const struct resource *resource,
-			 struct err *err)
+/* The agent skips fsck for these types. In a package with many instances another node may have
+ * the file system mounted, so nothing is replayed there. */
+static bool agent_runs_fsck(const struct keeper *keeper, const struct resource *resource)
 {
-	enum { QUIET_MS = 1000 };
-	char group[GROUP_NAME_BYTES];
-	struct taken taken = { 0 };
+	static const char skipped[] = "ext3 ext4 ext4dev xfs jfs vfat fat reiserfs reiser4 nss "
+				      "gfs2 ocfs2 lustre zfs cvfs none";
+	const char *type = package_agent_setting(resource, "Filesystem", "fstype");
+	const char *wish = package_agent_setting(resource, "Filesystem", "run_fsck");
 
-	if (!taken_read(keeper, resource, &taken) || !taken.fuse)
+	if (keeper->package->type != PACKAGE_FAILOVER || (wish && strcmp(wish, "no") == 0))
+		return false;
+	return (wish && strcmp(wish, "force") == 0) || !type || !options_have(skipped, type);
+}
+
+int file_system_agent_take(const struct keeper *keeper, const struct resource *resource,
+			   struct err *err)
+{
+	const char *name = source_name(resource);
+	char source[PATH_MAX], options[MOUNT_OPTIONS_BYTES];
+	struct mount_record record = {};
+	struct mount_point point;
+	struct stat found;
+	int rc;
+
+	if (!package_mount_point(resource) || !name)
 		return 0;
-	/* Its device leads to no mount, and is free only after the daemon. */
-	if (taken.fuse == FUSE_ANONYMOUS) {
-		taken.number = taken.source = "";
-		taken.sequence = 0;
-		taken.has_copies = 1;
+	source_await(name, resource->start_ms / 4);
+	if (paths_check(resource, err) || source_resolve(keeper, name, source, err))
+		return RC_UNSUPPORTED;
+	/* The agent can also bind a file to a file. */
+	if (source_is_path(source) && stat(source, &found) == 0 && !S_ISDIR(found.st_mode) &&
+	    !S_ISBLK(found.st_mode) && options_bind(package_mount_options(resource)))
+		return 0;
+	if (point_open(resource, &point, &record, err))
+		return RC_UNSUPPORTED;
+	rc = mount_prepare(keeper, resource, source, &point, &record, err);
+	close(point.fd);
+	if (rc)
+		return RC_UNSUPPORTED;
+	if (record.device[0] && !device_is_read_only(record.device) &&
+	    agent_runs_fsck(keeper, resource) && journal_replay(source, err))
+		return err->rc;
+	if (mount_secret_hide(keeper, resource, options, err))
+		return err->rc;
+	if (options[0])
+		setenv("OCF_RESKEY_options", options, 1);
+	/* S12: the agent must mount the device that was checked. */
+	if (!device_name_is_tag(name))
+		setenv("OCF_RESKEY_device", source, 1);
+	return 0;
+}
+
+/* ---- stop ---- */
+
+static int mounts_free(const struct keeper *keeper, const struct mount_record *record,
+		       const struct mounted *mount, struct err *err)
+{
+	struct free_target target = { .number = mount->number,
+				      .point = record->point,
+				      .origin = mount->origin };
+
+	return storage_free(keeper, &target, 1, err);
+}
+
+static int disk_free(const struct keeper *keeper, const struct mount_record *record,
+		     bool spares_claimers, struct err *err)
+{
+	struct free_target target = { .number = record->device,
+				      .point = record->point,
+				      .spares_claimers = spares_claimers };
+
+	if (!record->device[0] || mount_record_device_is_reused(record))
+		return 0;
+	if (storage_node_is(record->node, record->device))
+		target.node = record->node;
+	return storage_free(keeper, &target, 1, err);
+}
+
+/* A bind mount gets another origin when its source is renamed, but keeps its id. */
+static bool is_own(const struct mount_record *record, const struct mounted *mount)
+{
+	return mount_record_matches(record, mount) ||
+	       (!record->device[0] && mount->id == record->mount.id &&
+		strcmp(mount->number, record->mount.number) == 0);
+}
+
+/* End the mounts that the mount table does not attribute to the record's device. */
+static int deviceless_mounts_free(const struct keeper *keeper, const struct observation *seen,
+				  struct err *err)
+{
+	const struct mount_record *record = &seen->record;
+
+	for (size_t i = seen->count; i--;) {
+		const struct mounted *mount = &seen->mounts[i];
+
+		if (is_own(record, mount) &&
+		    !(record->device[0] && mounted_is_of(mount, record->device)) &&
+		    mounts_free(keeper, record, mount, err))
+			return err->rc;
 	}
-	if (taken_end(keeper, &taken, err))
-		return err->rc;
+	/* S11: after an unmount by hand, other mount namespaces may still have copies. */
+	if (!seen->count && record->mount.origin && (!record->device[0] || record->mount.is_fuse))
+		return mounts_free(keeper, record, &record->mount, err);
+	return 0;
+}
+
+/* A daemon of FUSE may write back its cache only after the unmount, so it must not be killed. It
+ * runs in the resource's control group. The keeper ends this wait at the deadline. */
+static void fuse_daemon_await(const struct keeper *keeper, const struct resource *resource)
+{
+	char group[GROUP_NAME_BYTES];
+
 	group_derive(keeper->group, item_of(keeper, resource), 1, group);
-	if (program_await_end(group, 0, awake_after(QUIET_MS)))
-		return 0;
-	keeper_say("%s: waits for its daemon of FUSE, which a mount on another path would keep",
-		   taken.point);
-	taken_copies_detach(&taken);
+	if (!group_looks_empty(group))
+		keeper_say("%s: waits for the end of its FUSE daemon",
+			   package_mount_point(resource));
 	program_await_end(group, 0, MONO_NEVER);
-	return 0;
 }
 
-static int needs_isolation(const char *point)
+/* umount(8) runs only for the sake of fs_umount_opt, such as -f for an NFS server that is down.
+ * S11: without a device, the mount must stay until device_free() has found the containers that use
+ * it. So it is held open meanwhile. */
+static void umount_options_apply(const struct resource *resource, const struct observation *seen)
 {
-	struct mounted stack[MOUNTED_MAX];
+	const struct mount_record *record = &seen->record;
+	struct err ignored;
+	int held;
 
-	for (size_t i = mounted_below(point) ? mounted_at(point, stack) : 0; i--;)
-		if (mounts_need_isolation(
-			    stack[i].number,
-			    &(struct mounts_only){ .point = point, .origin = stack[i].origin }))
-			return 1;
-	return 0;
+	if (resource->kind != RESOURCE_FILE_SYSTEM || !resource->fs.umount_options ||
+	    !resource->fs.umount_options[0] || !seen->count ||
+	    !is_own(record, &seen->mounts[seen->count - 1]) || file_system_is_exposed(record->point))
+		return;
+	held = record->device[0] ? -1 : open(record->point, O_PATH | O_CLOEXEC);
+	umount_run(resource, record->point, &ignored);
+	if (held >= 0)
+		close(held);
 }
 
-/* Is a mount there made private by this stop, now or at an earlier call? Then the unmounts below it do not propagate.
- * S11: a sandbox of systemd keeps a copy that no mount table shows, and that would hold the disk of the source. */
-static int is_isolated(const struct keeper *keeper, const struct resource *resource,
-		       const char *point)
+int file_system_stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	struct err err;
-	char text[8];
-
-	if (!needs_isolation(point))
-		return storage_marked_as(keeper, resource, "isolated", text, sizeof text);
-	if (storage_mark_as(keeper, resource, "isolated", point, &err))
-		keeper_say("%s: cannot note that it has peers: %s", point, err.text);
-	return 1;
-}
-
-static int all_end(const struct keeper *keeper, const struct resource *resource,
-		   const struct taken *taken, struct err *err)
-{
-	const int may_hide_copies = !taken->number[0] &&
-				    is_isolated(keeper, resource, taken->point);
-
-	mount_secret_forget(keeper, resource);
-	mount_point_mend(taken->point);
-	if (file_system_fuse_end(keeper, resource, err) || taken_end(keeper, taken, err))
-		return err->rc;
-	if (may_hide_copies)
-		taken_copies_detach(taken);
-	storage_unmark_as(keeper, resource, "isolated");
-	if (storage_caches_end(keeper, resource, err))
-		return err->rc;
-	storage_unmark(keeper, resource);
-	return 0;
-}
-
-static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
-{
-	struct mounted stack[MOUNTED_MAX];
-	struct taken taken = { 0 };
-	const size_t count = taken_look(keeper, resource, &taken, stack);
-	const struct mounted *own = taken_find(&taken, stack, count);
+	struct observation seen;
+	const struct mount_record *record = &seen.record;
 	struct err ignored;
 
-	if (!taken.point)
-		return storage_caches_end(keeper, resource, err);
-	taken.has_copies = !taken.number[0] && !package_mount_is_in_memory(resource);
-	if (count && taken_is(&taken, &stack[count - 1])) {
-		/* umount(8) would follow a link that a user has just put there. taken_end() does not. */
-		if (!file_system_is_exposed(taken.point))
-			umount_run(resource, taken.point, &ignored);
-	} else if (own) {
-		keeper_say("%s: another mount covers the package's, and is unmounted with it",
-			   taken.point);
-	} else if (count && taken.has_copies && strcmp(stack[count - 1].number, taken.shown) == 0) {
-		/* S1: a bind mount shows another origin once its source is renamed or removed. */
-		return all_end(keeper, resource, &taken, err)
-			       ?: err_set(err, NOT_UNDONE,
-					  "unmount it before you start the package again",
-					  "%s: what is mounted there may be the package's, with a "
-					  "source that was renamed",
-					  taken.point);
-	} else if (count) {
+	if (!package_mount_point(resource))
+		return 0;
+	observe(keeper, resource, &seen, &ignored);
+	if (!record->point[0])
+		return 0;
+	mount_secret_forget(keeper, resource);
+	if (dependants_end(keeper, err))
+		return err->rc;
+	umount_options_apply(resource, &seen);
+	if (deviceless_mounts_free(keeper, &seen, err))
+		return err->rc;
+	if (record->mount.is_fuse) {
+		if (strcmp(record->mount.number, record->device) == 0 &&
+		    disk_free(keeper, record, true, err))
+			return err->rc;
+		fuse_daemon_await(keeper, resource);
+	}
+	if (disk_free(keeper, record, false, err))
+		return err->rc;
+	/* The stop of a volume group ends whoever has a volume open, and the last close flushes. */
+	if (!volumes_of(keeper, source_name(resource)) &&
+	    caches_flush(keeper, record->unguarded, err))
+		return err->rc;
+	if (mounted_at(record->point, seen.mounts))
 		keeper_say("%s: what is there is not the package's, and stays mounted; unmount it "
 			   "before the next start here",
-			   taken.point);
-	} else if (taken.has_copies && taken.origin) {
-		keeper_say("%s: is unmounted already; if that was by umount -l, processes outside "
-			   "the package may still write there",
-			   taken.point);
-	}
-	return all_end(keeper, resource, &taken, err);
+			   record->point);
+	storage_unmark(keeper, resource);
+	return 0;
 }
 
 const struct resource_driver file_system_driver = {
@@ -547,204 +589,5 @@ const struct resource_driver file_system_driver = {
 	.validate = validate,
 	.start = start,
 	.check = check,
-	.stop = stop,
+	.stop = file_system_stop,
 };
-
-/* ---- the agent Filesystem ---- */
-
-/* Only where the agent would run fsck. In a package with many copies it refuses an ext4, which another node may have mounted. */
-static int agent_journal_replay(const struct keeper *keeper, const struct resource *resource,
-				const char *source, const char *number, struct err *err)
-{
-	static const char spared[] = "ext3 ext4 ext4dev xfs jfs vfat fat reiserfs reiser4 nss gfs2 "
-				     "ocfs2 lustre zfs cvfs none";
-	const char *type = package_agent_setting(resource, "Filesystem", "fstype");
-	const char *wish = package_agent_setting(resource, "Filesystem", "run_fsck") ?: "";
-	const int runs_fsck = strcmp(wish, "force") == 0 ||
-			      (strcmp(wish, "no") != 0 && !(type && options_have(spared, type)));
-
-	if (keeper->package->type != PACKAGE_FAILOVER || !runs_fsck || device_is_read_only(number))
-		return 0;
-	return journal_replay(source, err);
-}
-
-static int agent_secret_hide(const struct keeper *keeper, const struct resource *resource,
-			     struct err *err)
-{
-	char options[MOUNT_OPTIONS_BYTES];
-
-	if (mount_secret_hide(keeper, resource, options, err))
-		return err->rc;
-	if (options[0])
-		setenv("OCF_RESKEY_options", options, 1);
-	return 0;
-}
-
-int file_system_agent_take(const struct keeper *keeper, const struct resource *resource,
-			   struct err *err)
-{
-	const char *device = package_agent_setting(resource, "Filesystem", "device");
-	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
-	const char *options = package_mount_options(resource);
-	char source[PATH_MAX], path[PATH_MAX], number[DEVICE_NUMBER_BYTES];
-	struct mounted stack[MOUNTED_MAX];
-	const char *point;
-	struct err ignored;
-	struct stat found;
-	size_t count;
-	int folder, is_device;
-
-	if (!device || !directory)
-		return 0;
-	source_await(device, resource->start_ms / 4);
-	if (agent_paths_check(device, directory, err) || source_name_check(keeper, device, err) ||
-	    source_resolve(keeper, device, source, err) ||
-	    source_end_check(keeper, source, options, err))
-		return RC_UNSUPPORTED;
-	if (source_identity_check(keeper, device, source, err))
-		return err->rc;
-	is_device = device_number(source, number, &ignored) == 0;
-	if (!is_device && stat(source, &found) == 0 && !S_ISDIR(found.st_mode))
-		return 0; /* a file is bound to a file */
-	/* The agent would make it, perhaps below a link. The mark needs its real name. */
-	folder = trust_folder_open(directory, 0755, NULL, err);
-	if (folder < 0)
-		return RC_UNSUPPORTED;
-	close(folder);
-	point = realpath(directory, path) ?: directory;
-	count = mounted_at(point, stack);
-	if (count && !is_device)
-		return 0;
-	if (count && !mounted_is_of(&stack[count - 1], number))
-		return err_set(err, RC_UNSUPPORTED, "unmount it, and take it out of /etc/fstab",
-			       "%s: something is mounted there already", directory);
-	if ((!count && nesting_check(keeper, point, err)) ||
-	    bound_check(keeper, device, options, err) ||
-	    (is_device && device_prepare(keeper, resource, device, source, err)) ||
-	    (is_device && !count && agent_journal_replay(keeper, resource, source, number, err)))
-		return err->rc;
-	folder = trust_folder_open(point, 0, NULL, err);
-	if (folder < 0)
-		return err->rc;
-	bare_close(resource, folder, point, source);
-	close(folder);
-	/* Its start must mount the device that was checked. */
-	if (!device_name_is_tag(device))
-		environment_set("OCF_RESKEY_device", "%s", source);
-	return taken_write(keeper, resource, is_device ? number : "", NULL, device, point, err)
-		       ?: agent_secret_hide(keeper, resource, err);
-}
-
-int file_system_agent_check(const struct keeper *keeper, const struct resource *resource,
-			    struct err *err)
-{
-	struct mounted stack[MOUNTED_MAX];
-	struct taken taken = { 0 };
-	const size_t count = package_agent_setting(resource, "Filesystem", "device")
-				     ? taken_look(keeper, resource, &taken, stack)
-				     : 0;
-
-	if (!count)
-		return 0;
-	/* A server that is away for a while is for the agent to judge. */
-	if (!taken.number[0] && mounted_visible(taken.point, stack, count) &&
-	    taken_is(&taken, &stack[count - 1]))
-		return noted_check(&taken, err);
-	successor_note(keeper, resource, &taken, &stack[count - 1]);
-	return top_check(&taken, stack, count, err);
-}
-
-int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource)
-{
-	struct mounted stack[MOUNTED_MAX];
-	struct taken taken = { 0 };
-	struct err ignored;
-	const size_t count = taken_look(keeper, resource, &taken, stack);
-
-	return count && taken.number[0] && top_check(&taken, stack, count, &ignored) == 0;
-}
-
-int file_system_agent_end(const struct keeper *keeper, const struct resource *resource,
-			  struct err *err)
-{
-	struct taken taken = { .is_device_only = 1 };
-
-	if (!taken_read(keeper, resource, &taken))
-		return 0;
-	taken.has_copies = !taken.number[0] && !package_mount_is_in_memory(resource);
-	return all_end(keeper, resource, &taken, err);
-}
-
-/* The agent uses fuser only by default, and for what ocf_is_true() accepts. */
-static int is_careful(const struct resource *resource)
-{
-	const char *force = package_agent_setting(resource, "Filesystem", "force_unmount") ?: "";
-
-	return *force && !program_is_true(force);
-}
-
-/* If a bind mount is busy, the agent ends all users of the file system of its source (fuser -m). */
-static int bind_end(const struct keeper *keeper, const struct resource *resource, struct err *err)
-{
-	struct mounted stack[MOUNTED_MAX];
-	struct taken taken = { 0 };
-	const size_t count = taken_look(keeper, resource, &taken, stack);
-
-	/* For one that has no mark. Then the agent goes by the names of open files. */
-	environment_set("OCF_RESKEY_force_unmount", "safe");
-	return taken_find(&taken, stack, count) ? file_system_agent_end(keeper, resource, err) : 0;
-}
-
-/* The agent unmounts all that lies below. That would propagate to the mounts inside the source, which may be another package's. */
-static int bind_isolate(const struct keeper *keeper, const struct resource *resource,
-			struct err *err)
-{
-	char point[PATH_MAX];
-
-	if (!realpath(package_mount_point(resource), point) ||
-	    !is_isolated(keeper, resource, point))
-		return 0;
-	/* EINVAL: nothing is mounted there. */
-	if (mount(NULL, point, NULL, MS_REC | MS_PRIVATE, NULL) == 0 || errno == EINVAL)
-		return 0;
-	return err_set(err, RC_STATE, "run mount --make-rprivate on it", "%.200s: %s", point,
-		       strerror(errno));
-}
-
-int file_system_agent_stop_prepare(const struct keeper *keeper, const struct resource *resource,
-				   struct err *err)
-{
-	const char *directory = package_mount_point(resource), *point;
-	struct taken taken = { 0 };
-	char path[PATH_MAX];
-
-	if (!directory)
-		return 0;
-	if (options_bind(package_mount_options(resource))) {
-		if (!is_careful(resource))
-			return bind_end(keeper, resource, err)
-				       ?: bind_isolate(keeper, resource, err);
-		if (bind_isolate(keeper, resource, err))
-			return err->rc;
-	}
-	if (taken_read(keeper, resource, &taken))
-		point = taken.number[0] ? taken.point : NULL;
-	else
-		point = resource_use(resource).device ? realpath(directory, path) : NULL;
-	/* S11: the agent would unmount that without a seal. */
-	if (taken.point && taken.number[0] && mounted_has_named_volume(taken_number_shown(&taken)))
-		return file_system_agent_end(keeper, resource, err);
-	if (!point || !mounted_has_namesake(point))
-		return 0;
-	keeper_say("%s: is unmounted before the agent's stop, which could take another device for "
-		   "its own",
-		   point);
-	if (file_system_agent_end(keeper, resource, err))
-		return err->rc;
-	/* What was there before the start has no mark. */
-	while (mounted_has_namesake(point))
-		if (umount2(point, UMOUNT_NOFOLLOW))
-			return err_set(err, RC_STATE, "end its users, and unmount it", "%.200s: %s",
-				       point, strerror(errno));
-	return 0;
-}

@@ -5,9 +5,10 @@
  * "noauto" does not help. systemd mounts such a line for any unit that needs a path in it, and before it looks for that
  * unit's permit.
  */
+#include <blkid.h>
 #include <errno.h>
 #include <glob.h>
-#include <mntent.h>
+#include <libmount.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +18,7 @@
 #include "failover/keeper/storage.h"
 #include "failover/package_names_wire.h"
 #include "host/file.h"
+#include "host/mounted.h"
 
 #define MOUNT_UNITS "{/etc,/run,/usr/local/lib,/usr/lib,/lib}/systemd/system/*.mount"
 
@@ -28,24 +30,25 @@ struct own {
 };
 
 /* blkid prints a tag with quotes, and mount takes it so. */
-static const char *unquoted(const char *name, char text[PATH_MAX])
+static const char *tag_unquote(const char *name, char text[PATH_MAX])
 {
-	size_t length = 0;
+	char *key, *value;
 
-	for (; *name && length < PATH_MAX - 1; name++)
-		if (*name != '"' && *name != '\'')
-			text[length++] = *name;
-	text[length] = '\0';
+	if (!device_name_is_tag(name) || blkid_parse_tag_string(name, &key, &value))
+		return name;
+	snprintf(text, PATH_MAX, "%s=%s", key, value);
+	free(key);
+	free(value);
 	return text;
 }
 
-static int is_own_device(const struct own *own, const char *what)
+static bool is_own_device(const struct own *own, const char *what)
 {
-	char one[DEVICE_NUMBER_BYTES], other[DEVICE_NUMBER_BYTES], name[PATH_MAX], source[PATH_MAX];
+	char one[DEVICE_NUMBER_BYTES], other[DEVICE_NUMBER_BYTES], texts[2][PATH_MAX];
+	const char *name = tag_unquote(what, texts[0]), *source = tag_unquote(own->source, texts[1]);
 
-	if (volumes_of(own->keeper, unquoted(what, name)))
-		return 1;
-	unquoted(own->source, source);
+	if (volumes_of(own->keeper, name))
+		return true;
 	if (device_name_number(name, one) && device_name_number(source, other))
 		return strcmp(one, other) == 0;
 	return strcmp(name, source) == 0 &&
@@ -78,17 +81,16 @@ static int unread(const char *path, struct err *err)
 
 static int lines_check(const struct own *own, struct err *err)
 {
-	FILE *file = setmntent("/etc/fstab", "re");
-	const struct mntent *line;
+	struct libmnt_table *table = mnt_new_table_from_file("/etc/fstab");
 	int rc = 0;
 
-	if (!file)
+	if (!table)
 		return unread("/etc/fstab", err);
-	while (!rc && (line = getmntent(file)))
-		rc = entry_check(own, "/etc/fstab", line->mnt_fsname, line->mnt_dir, err);
-	if (!rc && ferror(file))
-		rc = unread("/etc/fstab", err);
-	endmntent(file);
+	MOUNTED_FOR_EACH (line, table)
+		if (!rc && mnt_fs_get_source(line) && mnt_fs_get_target(line))
+			rc = entry_check(own, "/etc/fstab", mnt_fs_get_source(line),
+					 mnt_fs_get_target(line), err);
+	mnt_unref_table(table);
 	return rc;
 }
 

@@ -7,7 +7,6 @@
  *	holdfast-keeper --probe		is anything of it in use here? Then a line on stdout says what, and one the cure.
  *					With exit status 1 they say what could not be seen.
  *	holdfast-keeper --script	has its control script a flaw here? Then the same two lines, and one for the effect.
- *	holdfast-keeper --close		make its mount points immutable. Exit 0, or 1 with a line on stderr.
  *	holdfast-keeper --after-crash PATH	has the agent of this record ended? Exit as enum crash_finding.
  *	holdfast-keeper --replay DEVICE JOURNAL	let the kernel replay it; "" is the internal one. Exit 0, or 1 with a line on stderr.
  *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-call.sh.
@@ -226,13 +225,6 @@ static int script(void)
 	return 0;
 }
 
-static int points_close(void)
-{
-	struct err err = { 0 };
-
-	return stdin_read() ?: bares_close(&package, &err) ? refuse(&err) : 0;
-}
-
 static int validate(void)
 {
 	for (unsigned i = 0; i < package.resources_count; i++)
@@ -380,8 +372,6 @@ int main(int argc, char **argv)
 		return in_group(probe);
 	if (argc == 2 && strcmp(argv[1], "--script") == 0)
 		return script();
-	if (argc == 2 && strcmp(argv[1], "--close") == 0)
-		return points_close();
 	if (argc == 3 && strcmp(argv[1], "--after-crash") == 0)
 		return after_crash(argv[2]);
 	if (argc == 4 && strcmp(argv[1], "--replay") == 0)

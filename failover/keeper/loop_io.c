@@ -25,7 +25,6 @@
 #include "failover/client/trace_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
-#include "failover/keeper/taken_io.h"
 #include "host/clock.h"
 #include "host/device.h"
 
@@ -217,7 +216,6 @@ static void lapses_look(struct keep_event *event)
 static uint64_t stop_writes(unsigned item)
 {
 	const struct resource *resource;
-	struct taken taken = { 0 };
 
 	if (!item)
 		return core->asked == ACT_RELEASE ? storage_writes(keeper) : 0;
@@ -226,9 +224,8 @@ static uint64_t stop_writes(unsigned item)
 	resource = &keeper->package->resources[item - 1];
 	if (resource->kind == RESOURCE_VOLUMES)
 		return volumes_writes(keeper, resource);
-	if (resource->kind == RESOURCE_FILE_SYSTEM && taken_read(keeper, resource, &taken) &&
-	    taken.number[0])
-		return device_writes(taken.number);
+	if (resource->kind == RESOURCE_FILE_SYSTEM)
+		return file_system_writes(keeper, resource);
 	return 0;
 }
 

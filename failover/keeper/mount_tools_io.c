@@ -16,7 +16,7 @@
 #include "failover/mount_options_wire.h"
 #include "host/clock.h"
 
-/* Else the tools wait for /run/mount/utab.lock, which any user can hold. */
+/* device_free() unmounts by system call, and would leave the entry in /run/mount/utab behind. */
 #define NO_TABLE "--no-mtab"
 
 enum {
@@ -99,15 +99,10 @@ int journal_replay_here(const char *source, const char *journal, struct err *err
 	return rc;
 }
 
-static int node_keep(const char *node, void *kept, struct err *)
-{
-	snprintf(kept, PATH_MAX, "%s", node);
-	return 0;
-}
-
 /* A program does it, so that it waits for the lease and ends with the package, as fsck does. */
 int journal_replay(const char *source, struct err *err)
 {
+	json_auto_t *members = nullptr;
 	char external[PATH_MAX] = "";
 	const char *const argv[] = { "/proc/self/exe", "--replay", source, external, NULL };
 	const struct launch launch = { .name = "the replay", .argv = argv, .is_quoted = 1 };
@@ -121,8 +116,10 @@ int journal_replay(const char *source, struct err *err)
 	if (journal == JOURNAL_CLEAN)
 		return 0;
 	/* The superblock has the number of an external journal on the node that made it. */
-	if (storage_members_each(source, node_keep, external, err))
-		return err->rc;
+	members = copies_members(source);
+	if (json_array_size(members))
+		snprintf(external, sizeof external, "%s",
+			 json_string_value(json_array_get(members, 0)));
 	keeper_say("%.200s: the kernel replays its journal", source);
 	status = launch_run(&launch, err);
 	return status == 0 || (status == REPLAY_REFUSED && journal == JOURNAL_DIRTY) ? 0 : err->rc;

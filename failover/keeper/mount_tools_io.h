@@ -8,7 +8,7 @@
 #define HOLDFAST_MOUNT_TOOLS_IO_H
 
 #include "failover/keeper/resource.h"
-#include "host/mount_point.h"
+#include "host/mount_bind.h"
 
 enum { MOUNT_AGAIN_MS = 1000 }; /* between the tries of fs_mount_retry_count */
 

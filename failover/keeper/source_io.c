@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "failover/client/awake_io.h"
 #include "failover/client/device_name_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/mount_options_wire.h"
@@ -42,7 +41,7 @@ int source_resolve(const struct keeper *keeper, const char *name, char source[PA
 	struct stat found;
 
 	snprintf(source, PATH_MAX, "%s", name);
-	if (device_name_is_tag(name) && storage_tag_find(keeper, name, source, err))
+	if (device_name_is_tag(name) && copies_tag_find(keeper, name, source, err))
 		return err->rc;
 	if (!must_exist(source))
 		return 0;
@@ -57,10 +56,10 @@ int source_resolve(const struct keeper *keeper, const char *name, char source[PA
 void source_await(const char *name, int64_t ms)
 {
 	enum { AGAIN_MS = 20 };
-	const mono_t until = awake_after(ms);
+	const mono_t until = mono_add_ms(clock_now(), ms);
 	struct err ignored;
 
-	for (int is_first = 1; must_exist(name) && mono_before(awake_now(), until); is_first = 0) {
+	for (int is_first = 1; must_exist(name) && mono_before(clock_now(), until); is_first = 0) {
 		if (trust_mount_check(name, &ignored) || access(name, F_OK) == 0)
 			return;
 		if (is_first)
@@ -69,37 +68,13 @@ void source_await(const char *name, int64_t ms)
 	}
 }
 
-/* S12: packaged must take the tag for the same disk, when it looks for one disk in two packages. */
-int source_tag_check(const struct keeper *keeper, const char *name, const char *source,
-		     struct err *err)
-{
-	char linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
-
-	if (!device_name_is_tag(name))
-		return storage_link_check(keeper, name, source, err);
-	if (storage_is_guarded(keeper, source))
-		return 0;
-	if (storage_tag_check(name, err) || device_number(source, found, err))
-		return err->rc;
-	if (device_tags_are_guarded(keeper->package, keeper->conf))
-		return err_set(err, RC_CONFIG, "guard that disk too, or name it below /dev",
-			       "%.200s: is %.200s, which is no guarded disk of the package", name,
-			       source);
-	if (!device_name_number(name, linked) || strcmp(linked, found) != 0)
-		return err_set(
-			err, RC_CONFIG, "run udevadm trigger on that device",
-			"%.200s: is %.200s, but udev's link below /dev/disk does not lead there",
-			name, source);
-	return 0;
-}
-
 int source_identity_check(const struct keeper *keeper, const char *name, const char *source,
 			  struct err *err)
 {
-	if (storage_owner_check(keeper, source, err) || storage_copy_check(keeper, source, err) ||
-	    storage_members_check(source, err))
+	if (storage_owner_check(keeper, source, err) || copies_guard_check(keeper, source, err) ||
+	    copies_members_check(source, err))
 		return err->rc;
-	return source_tag_check(keeper, name, source, err);
+	return copies_name_check(keeper, name, source, err);
 }
 
 /* S12: packaged follows only names below /dev when it looks for one disk in two packages. */
@@ -118,17 +93,12 @@ int source_name_check(const struct keeper *keeper, const char *name, struct err 
 		       name);
 }
 
-static int member_owner_check(const char *node, void *keeper, struct err *err)
-{
-	return storage_owner_check(keeper, node, err);
-}
-
 /* The release of another lock could not free a disk that has a part of this file system. */
 static int members_owner_check(const struct keeper *keeper, const char *source, const char *options,
 			       struct err *err)
 {
-	char path[PATH_MAX], number[DEVICE_NUMBER_BYTES];
-	struct err ignored;
+	json_auto_t *members = nullptr;
+	char path[PATH_MAX];
 
 	/* As by logdev= or journal_path=. */
 	for (const char *at = options; (at = strstr(at, "=/dev/"));) {
@@ -137,14 +107,17 @@ static int members_owner_check(const struct keeper *keeper, const char *source, 
 		if (storage_owner_check(keeper, path, err))
 			return err->rc;
 	}
-	if (keeper->conf->guards_count == storage_guards(keeper) ||
-	    device_number(source, number, &ignored))
+	if (keeper->conf->guards_count == storage_guards(keeper))
 		return 0;
-	return storage_members_each(source, member_owner_check, (void *)keeper, err);
+	members = copies_members(source);
+	for (size_t i = 0; i < json_array_size(members); i++)
+		if (storage_owner_check(keeper, json_string_value(json_array_get(members, i)), err))
+			return err->rc;
+	return 0;
 }
 
 /* S11: a loop device that mount(8) makes has no name here, so the stop could not find all its mounts. */
-int source_end_check(const struct keeper *keeper, const char *source, const char *options,
+int source_options_check(const struct keeper *keeper, const char *source, const char *options,
 		     struct err *err)
 {
 	const char *words = options ?: "", *inner = strstr(source, "#/");

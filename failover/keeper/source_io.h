@@ -24,16 +24,12 @@ int source_resolve(const struct keeper *keeper, const char *name, char source[PA
 /* RC_CONFIG: it names a disk that is not guarded, and not below /dev. */
 int source_name_check(const struct keeper *keeper, const char *name, struct err *err);
 
-/* RC_CONFIG: the name is a tag or its link, and may mean another disk too. */
-int source_tag_check(const struct keeper *keeper, const char *name, const char *source,
-		     struct err *err);
-
-/* S12. RC_CONFIG: the same, or the device is another package's, or a copy of a guarded one. */
+/* S12. RC_CONFIG: the device is another package's, or it may be a copy of the one that is meant. */
 int source_identity_check(const struct keeper *keeper, const char *name, const char *source,
 			  struct err *err);
 
 /* RC_CONFIG: the end of a mount with these options (or NULL) could not be proven, or they do not fit the source. */
-int source_end_check(const struct keeper *keeper, const char *source, const char *options,
+int source_options_check(const struct keeper *keeper, const char *source, const char *options,
 		     struct err *err);
 
 #endif

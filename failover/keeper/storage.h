@@ -7,6 +7,7 @@
 #ifndef HOLDFAST_KEEPER_STORAGE_H
 #define HOLDFAST_KEEPER_STORAGE_H
 
+#include <jansson.h>
 #include <limits.h>
 
 #include "failover/keeper/resource.h"
@@ -39,6 +40,14 @@ int storage_is_guarded(const struct keeper *keeper, const char *path);
 /* The latter by a device's number. S1: a guarded disk that has lost its name does not count. It never waits. */
 int storage_number_is_guarded(const struct keeper *keeper, const char *number);
 
+/* True if `node` is the block device with that number. It never waits. */
+bool storage_node_is(const char *node, const char *number);
+
+/* device_free() with the package's retries and log. *err is the first error of a target. */
+struct free_target;
+int storage_free(const struct keeper *keeper, struct free_target *targets, size_t count,
+		 struct err *err);
+
 /* The answer of `is_guarded`, about what has that `name`. It may hang, and counts as 0 after 10 s (needs_io.c). */
 typedef int storage_question(const struct keeper *keeper, const struct resource *resource);
 int storage_is_guarded_in_time(const struct keeper *keeper, const struct resource *resource,
@@ -64,56 +73,33 @@ int superblock_journal(const char *path);
 enum btrfs_role { BTRFS_NONE, BTRFS_MEMBER, BTRFS_TARGET };
 enum btrfs_role superblock_btrfs_role(const char *path);
 
-/* Wait up to 25 s until no LVM command has the lock of this group. They get SIGINT after 5 s and SIGKILL after 20 s;
- * sooner once the lease has ended (volumes_lock_io.c). */
-void volumes_lock_free(const struct keeper *keeper, const char *group);
+/* ---- file_system_io.c. For an agent that mounts nothing, the calls do nothing. ---- */
 
-/* ---- file_system_io.c ---- */
+/* True if another user could rename the file, or a directory above it. It need not exist. */
+bool file_system_is_exposed(const char *path);
 
-/* Could another user rename the folder or file, or one above it? It need not exist, and a mount on it is not touched. */
-int file_system_is_exposed(const char *directory);
-
-/* source_name_check() and source_end_check(), for a name that need not exist yet. */
-int file_system_source_check(const struct keeper *keeper, const char *name, const char *options,
-			     struct err *err);
+/* The checks of mount point, source and options that need no source to exist yet. */
+resource_call file_system_validate;
 
 /* The `needs_now` of a resource that may have mounted a device. */
 unsigned file_system_needs_now(const struct keeper *keeper, const struct resource *resource);
 
-/* RC_CONFIG: the agent Filesystem mounts by a path that another user could lead to /etc. */
-int file_system_agent_validate(const struct resource *resource, struct err *err);
+/* The sectors written to its device. It asks only sysfs. */
+uint64_t file_system_writes(const struct keeper *keeper, const struct resource *resource);
 
-/* S11: the agent Filesystem unmounts in one mount namespace. So its device must be free and is marked before its start, and
- * after its stop all other mounts of that device are ended; without a device, those on the same path.
- * For other agents both do nothing.
- * The first also makes its bare directory immutable.
- * RC_UNSUPPORTED: something else is mounted on its directory or inside it. */
-resource_call file_system_agent_take, file_system_agent_end;
+/* Before the start of an agent: all that `fs_name` does before its fsck. It sets the agent's
+ * parameters in the environment. RC_UNSUPPORTED: the agent must not be called. */
+resource_call file_system_agent_take;
 
-/* If the resource has mounted FUSE: end its mounts, and wait until its control group is empty. Not from inside that group. */
-resource_call file_system_fuse_end;
-
-/* S12: the agent takes any mount on its directory for its own. This tells. If the admin has mounted the device again under
- * another number, the mark follows. */
+/* After the start and before each monitor, for the agent takes any mount for its own (S12). */
 resource_call file_system_agent_check;
 
-/* The agent of resource-agents 4.12 stops vg-data2 with vg-data, and kills its users. With a bind mount it kills those of the source.
- * And it leaves no seal on a named volume. Then this unmounts for it. If that fails, the agent must not be asked. */
-resource_call file_system_agent_stop_prepare;
+/* True if the kernel shows the checked device on the agent's mount point. */
+bool file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource);
 
-/* Does the kernel show the device that was taken for the agent, mounted on top at its directory? */
-int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource);
-
-/* ---- bare_io.c ---- */
-
-/* Just before the mount of `source`: make its folder, which may be of O_PATH, immutable. The log tells of a failure. */
-void bare_close(const struct resource *resource, int folder, const char *point, const char *source);
-
-/* The same ahead of the first start, for the empty folders of its disks. Those that are missing are made. */
-int bares_close(const struct package *package, struct err *err);
-
-/* Refuse a mount point that cannot be made, as below that of a former package. 0 for a resource that has none. */
-int bare_validate(const struct package *package, const struct resource *resource, struct err *err);
+/* Also before the stop of an agent, which would unmount in one mount namespace only (S11).
+ * The caller is outside the resource's control group. */
+resource_call file_system_stop;
 
 /* ---- cache_io.c. These calls may wait for a disk. ---- */
 
@@ -124,61 +110,44 @@ int storage_evict(const struct keeper *keeper, struct err *err);
 /* device_rescan(), whose warning goes to the log. */
 int storage_rescan(const char *path, struct err *err);
 
-/* Before fsck and mount: see that all devices of the file system on `node` are free, and drop what this node has read of them.
- * `name` is for the message. RC_BUSY: one is in use. */
-int storage_caches_take(const struct keeper *keeper, const struct resource *resource,
-			const char *name, const char *node, struct err *err);
+/* Before fsck and mount: see that all devices of the file system on `node` are free, drop this
+ * node's cache of them, and call caches_note() for each. `name` is for the message.
+ * RC_BUSY: a device is in use. */
+[[nodiscard]] int caches_take(const struct keeper *keeper, const char *name, const char *node,
+			      char unguarded[PATH_MAX], struct err *err);
 
-/* The mount has gone over to the device of this number. Let the stop see to its cache too. It does not wait. */
-int storage_cache_add(const struct keeper *keeper, const struct resource *resource,
-		      const char *number, struct err *err);
+/* Add the device to that list, unless the release of a lock flushes it. It does not wait. */
+void caches_note(const struct keeper *keeper, const char *node, char unguarded[PATH_MAX]);
 
-/* When its mounts and its fsck have ended: write the dirty pages of those that are not guarded.
- * RC_BUSY: that has failed, and somebody keeps the cache alive; or a process can still write. */
-resource_call storage_caches_end;
+/* After the unmount: flush the devices of the list. RC_BUSY: a write may still reach one. */
+[[nodiscard]] int caches_flush(const struct keeper *keeper, const char *unguarded, struct err *err);
 
-/* ---- thaw_io.c ---- */
+/* ---- copies_io.c. A tag is "UUID=..." or the like. These calls read disks, and may wait. ---- */
 
-/* Undo fsfreeze(8), if the package has mounted a device for this resource. It takes half a second at most;
- * or 3 s to undo dmsetup suspend. */
-void storage_thaw(const struct keeper *keeper, const struct resource *resource);
+/* The device that has the tag. The guarded disks come first. RC_CONFIG: none has it, or several. */
+[[nodiscard]] int copies_tag_find(const struct keeper *keeper, const char *tag, char node[PATH_MAX],
+				  struct err *err);
 
-/* The same for all of this package, or of all packages, again and again from that moment until the caller ends. It does not wait. */
-void storage_thaw_from(const struct keeper *keeper, int of_all, mono_t from);
-
-/* ---- copies of disks (copies_io.c). `tag`: "UUID=..." and its like. These calls read disks, and may wait. ---- */
-
-/* The device that has the tag. Those on the guarded disks come first; RC_CONFIG: several of these have it, or no
- * device at all. */
-int storage_tag_find(const struct keeper *keeper, const char *tag, char path[PATH_MAX],
-		     struct err *err);
-
-/* May a guarded disk of the package, or a device on it, have this tag of blkid? S1: yes, if blkid fails. */
-int storage_guards_have(const struct keeper *keeper, const char *tag);
-
-/* RC_CONFIG: several disks of this node have the tag. */
-int storage_tag_check(const char *tag, struct err *err);
-
-/* RC_BUSY: the guarded device with the tag is in use, or else any that has it. Another code: that is not known. */
+/* RC_BUSY: a device that the tag could mean is in use. Another code: that is not known. */
 int storage_tag_is_free(const struct keeper *keeper, const char *tag, struct err *err);
 
-/* RC_CONFIG: the name is a tag or udev's link for one, and the device at `path` does not have that tag. */
-int storage_bearer_check(const char *name, const char *path, struct err *err);
+/* True if a guarded disk of the package, or a device on it, has the tag. */
+bool copies_guards_have(const struct keeper *keeper, const char *tag);
 
-/* RC_CONFIG: the name is udev's link for a tag, and `path`, where it has led, may be a copy. */
-int storage_link_check(const struct keeper *keeper, const char *name, const char *path,
-		       struct err *err);
+/* RC_CONFIG: the name is a tag or udev's link for a tag, and could mean another device than `node`. */
+[[nodiscard]] int copies_name_check(const struct keeper *keeper, const char *name, const char *node,
+				    struct err *err);
 
-/* RC_CONFIG: the file system has several devices, and this node sees two of its journal, or of a device of a btrfs. */
-int storage_members_check(const char *path, struct err *err);
+/* A new array with the node of the file system's external journal, or those of all devices of a
+ * btrfs that has several. For anything else it is empty. */
+json_t *copies_members(const char *node);
 
-/* Call `found` for the external journal of the file system, or for each device of a btrfs that has several. It ends at an error. */
-int storage_members_each(const char *path,
-			 int (*found)(const char *node, void *context, struct err *err),
-			 void *context, struct err *err);
+/* RC_CONFIG: this node sees a copy of one of those. */
+[[nodiscard]] int copies_members_check(const char *node, struct err *err);
 
-/* RC_CONFIG: the device is not guarded, but has the UUID of one that is, for this package or one that it runs with. */
-int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err);
+/* RC_CONFIG: the device is not guarded, but has the UUID of a disk that is guarded for this package
+ * or for one that it runs with. */
+[[nodiscard]] int copies_guard_check(const struct keeper *keeper, const char *node, struct err *err);
 
 /* ---- marks ---- */
 
@@ -198,16 +167,15 @@ int storage_marked_as(const struct keeper *keeper, const struct resource *resour
 void storage_unmark_as(const struct keeper *keeper, const struct resource *resource,
 		       const char *kind);
 
+/* ---- volumes_io.c ---- */
+
 /* The package's volume group in which this path names a volume; NULL: none. */
 const struct resource *volumes_of(const struct keeper *keeper, const char *path);
-
-/* For an agent of LVM whose stop has failed: end what keeps its guarded volumes active. Others may be the machine's. */
-void volumes_agent_free(const struct keeper *keeper, const struct resource *agent);
 
 /* Sectors that were written to the active volumes of a group that the package has taken. It asks only sysfs. */
 uint64_t volumes_writes(const struct keeper *keeper, const struct resource *resource);
 
 /* Is that volume of the group active on this machine, or with NULL any? */
-int volumes_are_active(const char *group, const char *volume);
+bool volumes_are_active(const char *group, const char *volume);
 
 #endif

@@ -3,15 +3,18 @@
  * storage_io.c - the guarded disks of a package, and its marks; see storage.h.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "failover/client/device_name_io.h"
 #include "failover/client/folder_io.h"
+#include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
-#include "host/device.h"
+#include "host/device_free.h"
 #include "host/file.h"
 
 unsigned storage_guards(const struct keeper *keeper)
@@ -152,6 +155,37 @@ int storage_number_is_guarded(const struct keeper *keeper, const char *number)
 	const char *paths[CLUSTER_GUARDS_MAX];
 
 	return number_lies_on(number, paths, storage_devices(keeper, paths));
+}
+
+bool storage_node_is(const char *node, const char *number)
+{
+	char found[DEVICE_NUMBER_BYTES];
+	struct err ignored;
+
+	return device_number(node, found, &ignored) == 0 && strcmp(found, number) == 0;
+}
+
+int storage_free(const struct keeper *keeper, struct free_target *targets, size_t count,
+		 struct err *err)
+{
+	constexpr uint32_t GRACE_MS = 1000;
+	constexpr uint32_t TRY_MS = 3000;
+	constexpr uint32_t LIMIT_MS = 15000;
+	const uint32_t limit_ms = GRACE_MS + TRY_MS * (keeper->package->umount_retries + 1);
+	const struct free_options options = { .grace_ms = GRACE_MS,
+					      .limit_ms = MIN(limit_ms, LIMIT_MS) };
+	const int log = log_open(O_WRONLY);
+
+	/* device_free() reports on stderr what it signals and unmounts. */
+	dup2(log, STDERR_FILENO);
+	close(log);
+	device_free(targets, count, &options);
+	for (size_t i = 0; i < count; i++)
+		if (targets[i].err.rc) {
+			*err = targets[i].err;
+			return err->rc;
+		}
+	return 0;
 }
 
 static const char *mark_path(const struct keeper *keeper, const struct resource *resource,

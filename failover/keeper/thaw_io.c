@@ -10,7 +10,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "failover/keeper/taken_io.h"
+#include "failover/keeper/mount_record_io.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/mapping.h"
@@ -26,11 +26,11 @@ constexpr int POLL_MS = 20;
 static bool mounted_device(const struct keeper *keeper, const struct resource *resource,
 			   char number[DEVICE_NUMBER_BYTES])
 {
-	struct taken taken = {};
+	struct mount_record record;
 
-	if (!package_mount_point(resource) || !taken_read(keeper, resource, &taken))
+	if (!package_mount_point(resource) || !mount_record_read(keeper, resource, &record))
 		return false;
-	snprintf(number, DEVICE_NUMBER_BYTES, "%s", taken.number);
+	snprintf(number, DEVICE_NUMBER_BYTES, "%s", record.device);
 	return number[0] != '\0';
 }
 

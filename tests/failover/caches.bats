@@ -53,7 +53,7 @@ share() {
 	cmp -n 8 data.disk <(echo repaired)
 }
 
-@test "S5: so it is on a device to which the mount has followed the admin" {
+@test "S5: a stop flushes the device that the admin has mounted in maintenance" {
 	cluster 2 --packages --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	mkfs.ext4 -q -b 4096 data.disk 16M
 	ln data.disk again.disk
@@ -64,7 +64,7 @@ share() {
 	on a holdfast package maintain db
 	on a sh -ec 'umount /run/db; ln -sfn again /dev/shared/name; mount /dev/shared/name /run/db'
 	on a holdfast package maintain --off db
-	eventually on a sh -c 'readlink /run/holdfast/packages/db/taken.0 | grep "^$(stat -c %Hr:%Lr /dev/shared/again) "'
+	eventually on a sh -c 'readlink /run/holdfast/packages/db/taken.0 | grep -x "$(stat -c %Hr:%Lr /dev/shared/again)"'
 	on a holdfast package maintain db
 	on a sh -ec 'umount /run/db; printf repaired 1<>/dev/shared/name'
 	on a holdfast package stop db

@@ -262,16 +262,6 @@ load disks
 	nothing_is_lost b
 }
 
-@test "whoever holds the lock of mount's own table delays no package" {
-	cluster 2 --packages --shared db --watchdog 60
-	on a mkdir -p /run/mount
-	on a setsid --fork flock /run/mount/utab.lock sh -c ': >held; exec sleep 600' &>/dev/null 3>&-
-	eventually test -e held
-	db_add 'fs_mount_opt _netdev'
-	runs_on a
-	on a holdfast package stop db
-}
-
 @test "no command gets the lock of a package that has started before there was a lock disk" {
 	cluster 1 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db --fs none:/run/db:tmpfs -- sleep 900

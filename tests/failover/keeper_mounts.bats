@@ -46,118 +46,9 @@ kept = mmap.mmap(0, 4 << 20, prot=mmap.PROT_READ); print(len(kept[:]), flush=Tru
 	run ! inside sh -c 'cat /proc/[0-9]*/mounts 2>/dev/null | grep /run/linked'
 }
 
-@test "a frozen file system is thawed for its unmount, and for a writer that is killed" {
-	local device held stop_ms
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "$device"
-	for stop_ms in '' 900000 1; do
-		start "fs_name $device" 'fs_directory /run/cold/db' 'fs_type ext4' 'service_name s' \
-			'service_cmd "until [ -e /run/write ]; do sleep 0.1; done; rm /run/write; exec touch /run/cold/db/x"' 'service_halt_timeout 1'
-		await 'running*'
-		inside fsfreeze --freeze /run/cold/db
-		if [ -n "$stop_ms" ]; then
-			inside touch /run/write
-			eventually inside pgrep --runstates D -x touch
-			inside mv /run/cold "/run/renamed$stop_ms"
-		fi
-		ask tell halted ${stop_ms:+stop_ms=$stop_ms}
-		await 'halted none none*'
-		logged 'was frozen, and is thawed'
-	done
-	exec {held}<&-
-}
-
-@test "it is thawed for a dependant too, and if it is frozen during the stop" {
-	local device held
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "$device"
-	start "fs_name $device" 'fs_directory /run/base' 'fs_type ext4'
-	await 'running*'
-	exec {held}<&-
-	inside fsfreeze --freeze /run/base
-	local base=$P
-	P=user start 'dependency_name d' "dependency_condition $base = up" 'service_name s' 'service_cmd "/bin/touch /run/base/x"' 'service_halt_timeout 1'
-	eventually inside pgrep --runstates D -x touch
-	P=user halt || { inside fsfreeze --unfreeze /run/base && false; }
-	inside setsid -f sh -c 'cd /run/base; trap "trap \"\" TERM; exec fsfreeze --freeze ." TERM; sleep 1080 & wait' &>/dev/null
-	eventually pid_of 'sleep 1080'
-	halt
-}
-
-@test "S11: a user's mount namespace without processes does not keep a mount" {
-	local device held before user=(setpriv --reuid 54321 --regid 54321 --clear-groups)
-	"${user[@]}" unshare -Urm true || skip "needs user namespaces"
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "$device"
-	inside install -d -m 700 -o 54322 /run/closed
-	inside install -d -m 2751 -o 54322 -g 54323 /run/closed/db
-	inside python3 -c 'import os; os.setxattr("/run/closed/db", "trusted.x", b"y")'
-	before=$(inside stat -c '%n %a %u %g' /run/closed/db)
-	start "fs_name $device" 'fs_directory /run/closed/db' 'fs_type ext4' 'fs_umount_retry_count 0'
-	await 'running*'
-	exec {held}<&-
-	inside setsid -f "${user[@]}" bash -c 'exec 4< <(exec unshare -Urm sh -c "echo; exec sleep 1078")
-		read -r <&4 && exec 5</proc/$!/ns/mnt && kill $! && exec sleep 1079' &>/dev/null
-	eventually pid_of 'sleep 1079'
-	eventually is_gone 'sleep 1078'
-	halt
-	[ "$(inside find /run/closed -mindepth 1 -printf '%p %m %U %G')" = "$before" ]
-	inside python3 -c 'import os; assert os.getxattr("/run/closed/db", "trusted.x") == b"y"'
-	inside kill "$(pid_of 'sleep 1079')"
-}
-
-@test "the stop of a file system spares the sandbox of another package" {
-	local device held sandbox user=(setpriv --reuid 54321 --regid 54321 --clear-groups)
-	"${user[@]}" unshare -Urm true || skip "needs user namespaces"
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "$device"
-	start "fs_name $device" "fs_directory /run/$P" 'fs_type ext4'
-	await 'running*'
-	exec {held}<&-
-	P=other start 'service_name s' "service_cmd \"exec ${user[*]} unshare -Urm sleep 1080\""
-	eventually pid_of 'sleep 1080'
-	sandbox=$(pid_of 'sleep 1080')
-	halt
-	run -1 inside grep "/run/$P" "/proc/$sandbox/mountinfo"
-	P=other halt
-}
-
-@test "a mount that a link leads into that of another package needs a dependency" {
-	local inner=('fs_name two' 'fs_type tmpfs' "fs_directory /run/$P.link/logs")
-	P=outer start 'fs_name one' 'fs_type tmpfs' 'fs_directory /run/outer'
-	P=outer await 'running*'
-	inside ln -s outer "/run/$P.link"
-	start "${inner[@]}"
-	await 'halted*ended*of package outer*'
-	start 'dependency_name d' 'dependency_condition outer = up' "${inner[@]}"
-	await 'running*'
-	halt
-	P=outer halt
-}
-
-@test "so does a bind mount whose source lies there" {
-	local bind=('fs_name /run/outer' 'fs_type none' 'fs_mount_opt bind' "fs_directory /run/$P")
-	P=outer start 'fs_name one' 'fs_type tmpfs' 'fs_directory /run/outer'
-	P=outer await 'running*'
-	start "${bind[@]}"
-	await 'halted*ended*of package outer*'
-	start 'dependency_name d' 'dependency_condition outer = up' "${bind[@]}"
-	await 'running*'
-	halt
-	P=outer halt
-}
-
 # twins: two loop devices, $one and $other, with the same file system. They go with their last user.
 twins() {
-	mkfs.ext4 -q -L twin "$T/disk" 4M
+	mkfs.ext4 -q -L "twin$$" "$T/disk" 4M
 	cp "$T/disk" "$T/copy"
 	one=$(losetup --find --show "$T/disk") || skip "needs loop devices"
 	exec {first}<"$one"
@@ -187,19 +78,14 @@ is_left_alone() {
 @test "S12: a mount of something else is not the package's, and outlasts its stop" {
 	local one other first second
 	twins
-	inside mkdir /run/here /run/there
 	remounted "$one" ext4 rw "$other"
 	is_left_alone
-	# S1: this one looks as if its source had been renamed.
-	remounted /run/here none bind --bind /run/there
-	halt 'service halt'
-	inside umount "/run/$P"
 	remounted mine tmpfs rw -t tmpfs theirs
 	is_left_alone
 	exec {first}<&- {second}<&-
 }
 
-@test "the stop of a bind mount ends who has a socket or a map there, and spares the mounts of its source" {
+@test "the stop of a bind mount ends who has a file mapped there, and spares the mounts of its source" {
 	local bind=('fs_name /run/t/srv' 'fs_directory /run/t/out' 'fs_type none' 'fs_mount_opt rbind')
 	inside sh -c 'mkdir /run/t && mount -t tmpfs -o mode=755 --make-shared t /run/t &&
 		mkdir -p /run/t/srv/own /run/t/srv/other /run/t/out/inner &&
@@ -212,15 +98,11 @@ is_left_alone() {
 	inside setsid -f unshare --mount sh -c 'mount --bind /run/t/srv/other /run/t/out && cd /run/t/out && exec sleep 1043'
 	eventually pid_of 'sleep 1043'
 	start "${bind[@]}"
-	inside setsid -f python3 -c 'import os, socket; s = socket.socket(socket.AF_UNIX); s.bind("/run/t/out/socket")
-s.set_inheritable(True); os.execvp("sleep", ["sleep", "1041"])'
 	inside setsid -f python3 -c 'import mmap, os, time; f = open("/run/t/out/file", "r+"); m = mmap.mmap(f.fileno(), 1)
 os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
-	eventually pid_of 'sleep 1041'
 	eventually inside test -e /run/t/mapped
 	halt
-	is_gone 'sleep 1041'
-	logged '(sleep) uses /run/t/out'
+	logged '(python3) uses /run/t/out'
 	pid_of 'sleep 1043'
 	inside test -e /run/t/srv/own/kept
 }
@@ -510,7 +392,7 @@ sys.stdout.buffer.write(b"XFSB".ljust(1024, b"\0") + struct.pack(">4s9I", b"XAGI
 	await 'detached*ended*'
 	# Others could take a loop device that is free. So the disk stays, and the mark tells of a former one.
 	mark=/run/holdfast/packages/$P/taken.0
-	inside ln -sfn "$(inside readlink "$mark" | sed -E '1s/ [0-9]+ / 99999999 /')" "$mark"
+	inside ln -sfn "$(inside readlink "$mark" | sed '3s/.*/99999999/')" "$mark"
 	inside ln -sfn "$other" "/dev/shm/$P.link"
 	ask adopt running
 	await '@(running|failing|halted)*'
@@ -534,52 +416,7 @@ sys.stdout.buffer.write(b"XFSB".ljust(1024, b"\0") + struct.pack(">4s9I", b"XAGI
 	inside mount -t tmpfs theirs "/run/$P"
 	ask tell halted
 	await 'halted * none ended*'
-	logged 'covers'
 	run ! inside mountpoint "/run/$P"
-	exec {first}<&- {second}<&-
-}
-
-@test "S12: a label that two disks have is refused" {
-	local one other first second
-	twins
-	# The tools look at no other disk of this machine.
-	script findfs "echo $one"
-	script blkid "exec $(command -v blkid) \"\$@\" $one $other"
-	PATH=$T:$PATH start 'fs_name LABEL=twin' 'fs_directory /run/twin' 'fs_type ext4'
-	await '@(running|halted)*'
-	exec {first}<&- {second}<&-
-	[[ $(ask read) == halted*'LABEL=twin: both'* ]]
-}
-
-@test "S12: a label is refused until udev's link leads to its disk, and that link while a copy is there" {
-	local one other first second mount=('fs_name LABEL=twin' 'fs_directory /run/twin' 'fs_type ext4')
-	twins
-	script findfs "echo $one"
-	script blkid "exec $(command -v blkid) \"\$@\" $one"
-	inside mount --mkdir -t tmpfs -o mode=755 links /dev/disk
-	inside mkdir /dev/disk/by-label
-	PATH=$T:$PATH run ! validate "${mount[@]}"
-	[[ $output == *'udevadm trigger'* ]]
-	inside ln -s "$other" /dev/disk/by-label/twin
-	PATH=$T:$PATH run ! validate "${mount[@]}"
-	inside ln -sf "$one" /dev/disk/by-label/twin
-	PATH=$T:$PATH validate "${mount[@]}"
-	mount[0]='fs_name /dev/disk//by-label/twin'
-	PATH=$T:$PATH validate "${mount[@]}"
-	script blkid "exec $(command -v blkid) \"\$@\" $one $other"
-	PATH=$T:$PATH run ! validate "${mount[@]}"
-	[[ $output == *'LABEL=twin: both'* ]]
-	inside ln -s ../disk/by-label/twin /dev/shm/mine
-	PATH=$T:$PATH run ! validate 'fs_name /dev/shm/mine' "${mount[@]:1}"
-	[[ $output == *'LABEL=twin: both'* ]]
-	inside ln -s "$one" '/dev/disk/by-label/former\x20name'
-	PATH=$T:$PATH run ! validate 'fs_name /dev/disk/by-label/former\x20name' "${mount[@]:1}"
-	[[ $output == *'no longer has that tag'* ]]
-	inside ln -s "$one" /dev/disk/by-label/former
-	run ! validate 'fs_name LABEL=former' "${mount[@]:1}"
-	[[ $output == *'no longer has that tag'* ]]
-	inside umount /dev/disk
-	rmdir --ignore-fail-on-non-empty /dev/disk
 	exec {first}<&- {second}<&-
 }
 
@@ -611,10 +448,6 @@ finds() {
 	# On a node that is not the package's, the same name may be another disk.
 	finds '' 'node_name b' "fs_name $device" 'fs_directory /run/other'
 	finds "$uuid is mounted" 'node_name b' "fs_name UUID=$uuid" 'fs_directory /run/other'
-	script blkid 'exit 4'
-	PATH=$T:$PATH run -1 probe "fs_name UUID=$uuid" 'fs_directory /run/other'
-	[[ $output == *'cannot tell whether'* ]]
-	PATH=$T:$PATH finds "$device is mounted" "fs_name $device" 'fs_directory /run/one' "fs_name UUID=$uuid" 'fs_directory /run/other'
 	inside umount /run/by-hand
 	finds '' "fs_name UUID=$uuid" 'fs_directory /run/other'
 }
@@ -659,43 +492,6 @@ finds() {
 	finds '' 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter '{'ip fe80::1','nic eth9'}
 }
 
-@test "a stop waits for the daemon of a FUSE file system, which writes back after the unmount" {
-	[ -e /dev/fuse ] || skip "needs FUSE"
-	inside install -D "$BATS_TEST_DIRNAME/late_store.py" /run/helpers/mount.store
-	inside mkdir /run/helpers.work
-	inside mount -t overlay -o lowerdir=/usr/sbin,upperdir=/run/helpers,workdir=/run/helpers.work helpers /usr/sbin
-	start "fs_name host:$T/store" 'fs_directory /run/late' 'fs_type store'
-	await 'running*'
-	ask tell halted
-	eventually test -e "$T/store.unmounted"
-	call_kill
-	eventually call_waits
-	[[ $(ask read) == halting* ]]
-	touch "$T/store.go"
-	await 'halted none none ended*'
-	[ -e "$T/store" ]
-}
-
-@test "a suspended strace keeps neither a service nor a mount" {
-	local device held
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "$device"
-	start "fs_name $device" 'fs_directory /run/traced' 'fs_type ext4' 'service_name s' 'service_cmd /bin/sleep 1078' 'service_halt_timeout 0.1'
-	await 'running*'
-	exec {held}<&-
-	inside setsid -f sh -c 'cd /run/traced && exec sleep 1079' &>/dev/null
-	for traced in '/bin/sleep 1078' 'sleep 1079'; do
-		eventually pid_of "$traced"
-		inside setsid -f strace -o /dev/null -p "$(pid_of "$traced")" &>/dev/null
-		eventually inside grep '^TracerPid:.[1-9]' "/proc/$(pid_of "$traced")/status"
-	done
-	inside pkill -STOP -x strace
-	halt
-	eventually eval '! inside pgrep -x strace -r T'
-}
-
 @test "a user whom the agent Filesystem misses does not block its stop" {
 	local one other first second
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
@@ -710,38 +506,15 @@ finds() {
 }
 
 @test "nothing is mounted over the log of its package, not even through a link" {
-	inside sh -c 'mkdir /run/logged && chattr +i /run/logged; ln -s logged/in /run/logs'
-	run ! validate 'script_log_file /run/logs/log'
-	[[ $output == *'leads to /run/logged/in/log'* ]]
+	inside sh -c 'mkdir /run/logged; ln -s logged/in /run/logs'
 	start 'script_log_file /run/logs/log' 'fs_name scratch' 'fs_directory /run/logged' 'fs_type tmpfs'
 	await 'halted start*log would lie inside*'
 }
 
-@test "nor over the folders of Holdfast" {
+@test "nothing is mounted over the directories of Holdfast" {
 	inside sh -c 'mkdir -p /run/holdfast && ln -s holdfast /run/ours'
 	start 'fs_name scratch' 'fs_directory /run/ours/in' 'fs_type tmpfs'
 	await 'halted start*would hide files in /run/holdfast*'
-}
-
-@test "an overlay with a layer on the file system ends with it, and another one stays" {
-	local device held
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "$device"
-	start "fs_name $device" 'fs_directory /run/layer' 'fs_type ext4'
-	await 'running*'
-	exec {held}<&-
-	inside mkdir /run/{layer/site,layers,view,whole,other}
-	inside mount -t overlay -o ro,lowerdir=/run/layer:/usr/share whole /run/whole
-	inside mount -t overlay -o ro,lowerdir=/usr/share:/run/layer/site view /run/view
-	inside mount -t overlay -o ro,lowerdir=/usr/share:/run/layers other /run/other
-	inside setsid -f unshare --mount env -C /run/view sleep 1099 &>/dev/null
-	eventually pid_of 'sleep 1099'
-	ask tell halted
-	await '@(halted|blocked)*'
-	[[ $(ask read) == 'halted none none'* ]]
-	inside umount /run/other
 }
 
 @test "a file system is refused whose device or folder is in fstab" {
@@ -782,24 +555,6 @@ finds() {
 	finds 'the server of agent y runs' 'agent_name y' "agent_type ocf:$T/redis" "${ailing[@]}"
 }
 
-@test "S12: a label is read again once the cache is dropped" {
-	local one other first second
-	twins
-	script findfs "echo $one"
-	script blkid "exec $(command -v blkid) \"\$@\" $one"
-	inside mount --mkdir -t tmpfs -o mode=755 links /dev/disk
-	inside mkdir /dev/disk/by-label
-	inside ln -s "$one" /dev/disk/by-label/twin
-	blkid -c /dev/null "$one"
-	e2label "$(losetup -nO BACK-FILE "$one")" foreign
-	PATH=$T:$PATH start 'fs_name LABEL=twin' 'fs_directory /run/twin' 'fs_type ext4'
-	await '@(running|halted)*'
-	inside umount /dev/disk
-	rmdir --ignore-fail-on-non-empty /dev/disk
-	exec {first}<&- {second}<&-
-	[[ $(ask read) == halted*'no longer has that tag'* ]]
-}
-
 # mounts_one LINE...: though the start has led $link to the other twin
 mounts_one() {
 	inside ln -sf "$one" "$link"
@@ -810,48 +565,6 @@ mounts_one() {
 	halt
 }
 
-@test "S12: the device that was checked is mounted, though a copy gets its link meanwhile" {
-	local one other first second link=/dev/disk/by-label/twin
-	twins
-	script blkid "exec $(command -v blkid) \"\$@\" $one"
-	script fsck "ln -sf $other $link"
-	script Filesystem 'case $1 in start) ./fsck && mount $OCF_RESKEY_device /run/twin ;; stop) umount /run/twin ;;' \
-		'*) mountpoint -q /run/twin || exit 7 ;; esac'
-	inside mount --mkdir -t tmpfs -o mode=755 links /dev/disk
-	inside mkdir /dev/disk/by-label
-	mounts_one "fs_name $link" 'fs_directory /run/twin'
-	mounts_one 'agent_name f' "agent_type ocf:$T/Filesystem" "agent_parameter device $link" 'agent_parameter directory /run/twin'
-	inside umount /dev/disk
-	rmdir --ignore-fail-on-non-empty /dev/disk
-	exec {first}<&- {second}<&-
-}
-
-@test "S11: an unmount thaws the other file system on which its user hangs" {
-	local one other first second
-	twins
-	start "fs_name $one" 'fs_directory /run/cold' "fs_name $other" 'fs_directory /run/used'
-	await 'running*'
-	inside fsfreeze --freeze /run/cold
-	inside sh -c 'cd /run/used && exec mkdir /run/cold/x' &
-	eventually pid_of 'mkdir /run/cold/x'
-	halt || { inside fsfreeze --unfreeze /run/cold && false; }
-	exec {first}<&- {second}<&-
-}
-
-@test "S11: a kill thaws the file system of another package" {
-	local one other first second
-	twins
-	P=cold start "fs_name $one" 'fs_directory /run/cold'
-	P=cold await 'running*'
-	inside fsfreeze --freeze /run/cold
-	start 'service_name s' 'service_cmd "/bin/mkdir /run/cold/x"' 'service_halt_timeout 1000'
-	eventually pid_of '/bin/mkdir /run/cold/x'
-	ask tell halted stop_ms=4000
-	await 'halted*ended*' || { inside fsfreeze --unfreeze /run/cold && false; }
-	P=cold halt
-	exec {first}<&- {second}<&-
-}
-
 @test "S12: a start fails if the agent has mounted another disk than the one that was checked" {
 	local one other first second
 	twins
@@ -860,44 +573,6 @@ mounts_one() {
 	await '@(running|halted*ended)*'
 	[[ $(ask read) == 'halted start here none'*'something else is mounted'* ]]
 	run ! inside mountpoint "/run/$P"
-	exec {first}<&- {second}<&-
-}
-
-@test "S11: a file system whose thaw hangs keeps no other frozen" {
-	local one other first second hung third
-	twins
-	# The disk of the first lies on a file system that is frozen, so its own freeze hangs, and with it each thaw.
-	inside mount --mkdir "$other" /run/below
-	inside mkfs.ext4 -q /run/below/disk 1M
-	hung=$(inside losetup --find --show /run/below/disk)
-	exec {third}<"$hung"
-	losetup --detach "$hung"
-	P=both start "fs_name $hung" 'fs_directory /run/hung' "fs_name $one" 'fs_directory /run/cold'
-	P=both await 'running*'
-	exec {first}<&- {second}<&- {third}<&-
-	inside sh -c 'touch /run/hung/x; fsfreeze -f /run/cold; fsfreeze -f /run/below; exec fsfreeze -f /run/hung' &
-	eventually inside pgrep --runstates D -xf 'fsfreeze -f /run/hung'
-	start 'service_name s' 'service_cmd "/bin/mkdir /run/cold/x"' 'service_halt_timeout 1000'
-	eventually pid_of '/bin/mkdir /run/cold/x'
-	ask tell halted stop_ms=4000
-	run await 'halted*ended*'
-	inside fsfreeze --unfreeze /run/below
-	wait $!
-	P=both halt
-	eventually inside umount /run/below
-	[ "$status" = 0 ]
-}
-
-@test "the fsck of a start that was killed does not stand in the way of the next" {
-	local one other first second
-	twins
-	script fsck '[ ! -e began ] || exit 0' \
-		"python3 -Sc 'import os, signal; os.open(\"$one\", os.O_EXCL); os.mkdir(\"began\"); signal.pause()' & wait"
-	PATH=$T:$PATH start "fs_name $one" "fs_directory /run/$P"
-	eventually test -e "$T/began"
-	call_kill
-	await '@(running|halted)*'
-	[[ $(ask read) == running* ]]
 	exec {first}<&- {second}<&-
 }
 
@@ -932,7 +607,7 @@ mounts_one() {
 	exec {first}<&- {second}<&-
 }
 
-@test "S12: a start follows any link once, also for a script of Heartbeat 1" {
+@test "S12: the device that was checked is mounted though its link changes, also for a script of Heartbeat 1" {
 	local one other first second link=/dev/shm/$P
 	twins
 	script fsck "ln -sf $other $link"
@@ -955,31 +630,6 @@ mounts_one() {
 	run ! inside sh -c "cat /proc/[0-9]*/mounts 2>/dev/null | grep ' /run/$P '"
 }
 
-@test "a daemon of FUSE on a disk writes back, though other namespaces have its mount, with a user or without processes" {
-	local one other first second
-	[[ -e /dev/fuse && $(command -v fuse2fs) ]] || skip "needs FUSE and fuse2fs"
-	twins
-	script Filesystem "case \$1 in start) fuse2fs $one /run/$P ;; stop) umount /run/$P ;; *) mountpoint -q /run/$P || exit 7 ;; esac"
-	keeps() {
-		start "${@:2}"
-		await 'running*'
-		inside setsid -f unshare --mount env -C "/run/$P" sleep 1082 &>/dev/null
-		eventually pid_of 'sleep 1082'
-		inside setsid -f unshare --mount sh -c 'exec nsenter --mount=/proc/1/ns/mnt sleep 1084 7</proc/self/ns/mnt' &>/dev/null
-		eventually pid_of 'sleep 1084'
-		inside mkdir "/run/$P/$1"
-		halt
-		inside kill "$(pid_of 'sleep 1084')"
-		debugfs -R ls "$one" | grep "$1"
-	}
-	keeps ours "fs_name $one" "fs_directory /run/$P" 'fs_type fuse.fuse2fs'
-	keeps agents 'agent_name f' "agent_type ocf:$T/Filesystem" "agent_parameter device $one" "agent_parameter directory /run/$P"
-	run -1 validate "fs_name \"fuse2fs#$one\"" "fs_directory /run/$P" 'fs_type fuse'
-	[[ $output == *'behind its helper'* ]]
-	validate 'fs_name /srv/a:/srv/b' "fs_directory /run/$P" 'fs_type fuse.mergerfs'
-	exec {first}<&- {second}<&-
-}
-
 @test "the stop of the agent Filesystem spares a mount whose source begins like its own" {
 	local one other first second
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
@@ -987,7 +637,6 @@ mounts_one() {
 	inside cp -a "$one" /dev/shm/vg-data
 	inside cp -a "$other" /dev/shm/vg-data2
 	inside mount --mkdir /dev/shm/vg-data2 /run/second
-	inside mount --mkdir /dev/shm/vg-data "/run/$P"
 	start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter '{'device /dev/shm/vg-data',"directory /run/$P",'fstype ext4'}
 	await 'running*'
 	halt
@@ -1001,18 +650,14 @@ mounts_one() {
 	inside mkdir /run/base/share
 	inside setsid -f env -C /run/base sleep 1091 &>/dev/null
 	eventually pid_of 'sleep 1091'
-	for is_there in 0 1; do
-		[ $is_there = 0 ] || inside mount --bind /run/base/share "/run/$P"
-		start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter '{'device /run/base/share',"directory /run/$P",'fstype none','options bind'}
-		await 'running*'
-		inside setsid -f env -C "/run/$P" sleep 1092 &>/dev/null
-		eventually pid_of 'sleep 1092'
-		halt
-		run ! pid_of 'sleep 1092'
-		run ! inside mountpoint -q "/run/$P"
-		pid_of 'sleep 1091'
-		[ $is_there = 1 ] || run ! logged 'sending signal'
-	done
+	start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter '{'device /run/base/share',"directory /run/$P",'fstype none','options bind'}
+	await 'running*'
+	inside setsid -f env -C "/run/$P" sleep 1092 &>/dev/null
+	eventually pid_of 'sleep 1092'
+	halt
+	run ! pid_of 'sleep 1092'
+	run ! inside mountpoint -q "/run/$P"
+	pid_of 'sleep 1091'
 	inside kill "$(pid_of 'sleep 1091')"
 }
 
@@ -1020,9 +665,8 @@ mounts_one() {
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
 	inside mount --mkdir -t tmpfs --make-shared tree /run/tree
 	inside mkdir -p /run/tree/share/sub "/run/$P"
-	for force in true safe false before; do
-		[ $force != before ] || inside mount --bind /run/tree/share "/run/$P"
-		start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter force_unmount ${force/before/true}" \
+	for force in true false; do
+		start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter force_unmount $force" \
 			'agent_parameter '{'device /run/tree/share',"directory /run/$P",'fstype none','options bind'}
 		await 'running*'
 		inside mount -t tmpfs sub /run/tree/share/sub
@@ -1030,20 +674,6 @@ mounts_one() {
 		run ! inside mountpoint -q "/run/$P"
 		inside umount /run/tree/share/sub
 	done
-}
-
-@test "a bind mount is left to its agent if force_unmount asks for care" {
-	local value
-	inside mkdir -p /run/source "/run/$P"
-	script Filesystem "case \$1 in start) mount --bind /run/source /run/$P ;; monitor) mountpoint -q /run/$P || exit 7 ;;" \
-		"stop) ! umount /run/$P || echo \$OCF_RESKEY_force_unmount >>left ;; esac"
-	for value in safe false no true on; do
-		start 'agent_name f' "agent_type ocf:$T/Filesystem" "agent_parameter force_unmount $value" \
-			'agent_parameter '{'device /run/source',"directory /run/$P",'fstype none','options bind'}
-		await 'running*'
-		halt
-	done
-	[ "$(paste -sd, "$T/left")" = safe,false,no ]
 }
 
 @test "S12: nothing starts while a copy of its journal is there, not by the agent either" {
@@ -1067,95 +697,17 @@ mounts_one() {
 	exec {first}<&- {second}<&- {third}<&-
 }
 
-@test "a start that is made again spares the daemon of a finished mount" {
-	local one other first second
-	[[ -e /dev/fuse && $(command -v fuse2fs) ]] || skip "needs FUSE and fuse2fs"
-	twins
-	script mount '/bin/mount "$@" && exec sleep 1083'
-	PATH=$T:$PATH start "fs_name $one" "fs_directory /run/$P" 'fs_type fuse.fuse2fs'
-	eventually pid_of 'sleep 1083'
-	call_kill
-	await 'running*'
-	inside mkdir "/run/$P/x"
-	exec {first}<&- {second}<&-
-}
-
-stop_while_opens_fail() {
-	local one other first second
-	twins
-	start "fs_name $one" "fs_directory /run/$P" 'fs_type ext4'
-	await 'running*'
-	inside mount --mkdir --bind "/run/$P" "/run/$P.export"
-	opens_fail "$one" "$1"
-	ask tell halted
-	eventually opens_have_failed
-	inside pkill -x strace || true
-	await 'halted none none*'
-	run ! inside findmnt "$one"
-	exec {first}<&- {second}<&-
-}
-
-@test "S1: a denied open proves no device free" {
-	stop_while_opens_fail EPERM
-}
-
-@test "S1: a lack of descriptors proves no device free" {
-	stop_while_opens_fail ENFILE
-}
-
-@test "S1: nor does it prove that nothing is mounted" {
-	start 'fs_name none' "fs_directory /run/$P" 'fs_type tmpfs'
-	await 'running*'
-	opens_fail /proc/self/mountinfo
-	ask tell halted
-	eventually opens_have_failed
-	inside pkill -x strace || true
-	await 'halted none none*'
-	run ! inside findmnt "/run/$P"
-}
-
-@test "S11: nothing starts on a mount that cannot be noted" {
+@test "S11: nothing starts on a mount whose record cannot be saved" {
 	script mount "mkdir /run/holdfast/packages/$P/taken.0.new" 'exec /bin/mount "$@"'
 	PATH=$T:$PATH start 'fs_name none' "fs_directory /run/$P" 'fs_type tmpfs'
 	await '@(running|halted)*'
-	logged 'cannot be noted'
+	[[ $(ask read) == 'halted start'* ]]
 	run ! inside findmnt "/run/$P"
 }
 
 @test "S12: a missing name with a colon is no union" {
 	run ! validate 'fs_name /srv/lun:1' "fs_directory /run/$P"
 	[[ $output == *'No such file'* ]]
-}
-
-@test "S11: a loop device on its disk fails a stop, and bars a start" {
-	local device held above
-	mkfs.ext4 -q "$T/disk" 4M
-	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
-	exec {held}<"$device"
-	losetup --detach "$device"
-	loop_put() {
-		local loop
-		loop=$(unshare --mount losetup --find --show "$@" "$device")
-		exec {above}<"$loop"
-		losetup --detach "$loop"
-	}
-	start "fs_name $device" 'fs_directory /run/looped' 'fs_type ext4' 'fs_umount_retry_count 0'
-	await 'running*'
-	loop_put
-	ask tell halted
-	await 'blocked*stays in use*'
-	exec {above}<&-
-	await 'halted*'
-	loop_put
-	start "fs_name $device" 'fs_directory /run/looped' 'fs_type ext4'
-	await 'halted*loop device*'
-	finds 'in use' "fs_name $device" 'fs_directory /run/looped'
-	exec {above}<&-
-	loop_put --read-only
-	start "fs_name $device" 'fs_directory /run/looped' 'fs_type ext4'
-	await 'running*'
-	halt
-	exec {above}<&- {held}<&-
 }
 
 @test "a check of the agent Filesystem sees what covers a mount without a device" {
@@ -1173,83 +725,6 @@ stop_while_opens_fail() {
 	done
 }
 
-@test "S1: a stop ends a reader who keeps the cache of an offline disk" {
-	local one other first second
-	twins
-	start "fs_name $one" "fs_directory /run/$P" 'fs_type ext4'
-	await 'running*'
-	inside setsid -f sleep 1091 <"$one" &>/dev/null
-	exec {first}<&- {second}<&-
-	opens_fail "$one" ENXIO
-	halt
-	is_gone 'sleep 1091'
-}
-
-@test "a stop ends a reader that claims the device, as btrfs check does, however many tries are left" {
-	local one other first second
-	twins
-	start "fs_name $one" "fs_directory /run/$P" 'fs_umount_retry_count 100'
-	await 'running*'
-	inside umount "/run/$P"
-	inside setsid -f python3 -Sc "import os, time; os.open('$one', os.O_EXCL); os.mkdir('$T/began'); time.sleep(300)" &>/dev/null 3>&-
-	eventually test -e "$T/began"
-	exec {first}<&- {second}<&-
-	halt
-	logged 'python3. uses'
-}
-
-@test "a stop lets a claimer of the device write back, as a daemon of FUSE does" {
-	local one other first second
-	twins
-	start "fs_name $one" "fs_directory /run/$P"
-	await 'running*'
-	inside umount "/run/$P"
-	inside setsid -f python3 -Sc "
-import os, signal, time
-disk = os.open('$one', os.O_EXCL | os.O_RDWR | os.O_SYNC)
-signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
-os.mkdir('$T/began')
-signal.sigwait([signal.SIGTERM])
-for _ in range(120):
-    os.pwrite(disk, bytes(512), 0)
-    time.sleep(0.1)
-os.mkdir('$T/written')" &>/dev/null 3>&-
-	eventually test -e "$T/began"
-	exec {first}<&- {second}<&-
-	halt
-	[ -e "$T/written" ]
-}
-
-@test "the writes of a hidden user do not put off his end" {
-	local one other first second
-	twins
-	start "fs_name $one" "fs_directory /run/$P" 'halt_script_timeout 35'
-	await 'running*'
-	inside setsid -f python3 -Sc "
-import ctypes, os, threading, time
-def write():
-    file = os.open('/run/$P/file', os.O_RDWR | os.O_CREAT | os.O_SYNC)
-    os.mkdir('$T/began')
-    for _ in range(3000):
-        os.pwrite(file, bytes(512), 0)
-        time.sleep(0.1)
-threading.Thread(target=write).start()
-ctypes.CDLL(None).pthread_exit(None)" &>/dev/null 3>&-
-	eventually test -e "$T/began"
-	exec {first}<&- {second}<&-
-	halt
-}
-
-@test "S1: a bind mount whose source was renamed stays, and the package has leftovers" {
-	inside mkdir -p /run/renamed/before
-	start 'fs_name /run/renamed/before' 'fs_directory /run/renamed.bound' 'fs_mount_opt "-o bind"'
-	await 'running*'
-	inside mv /run/renamed/{before,after}
-	halt '* halt'
-	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
-	inside umount /run/renamed.bound
-}
-
 @test "S5: the option bind, by which many nodes may mount, lets no fsck touch a disk" {
 	local device held
 	mkfs.ext4 -q "$T/disk" 4M
@@ -1261,4 +736,141 @@ ctypes.CDLL(None).pthread_exit(None)" &>/dev/null 3>&-
 	exec {held}<&-
 	logged 'is a disk, which cannot be bound'
 	run ! logged 'clean,'
+}
+
+@test "a mount point is an ordinary directory after the stop" {
+	local one other first second
+	twins
+	start "fs_name $one" "fs_directory /run/$P"
+	await 'running*'
+	halt
+	inside touch "/run/$P/file"
+	start "fs_name $one" "fs_directory /run/$P"
+	await 'running*'
+	logged 'is not empty'
+	exec {first}<&- {second}<&-
+}
+
+@test "a mount that has vanished fails its package, whose service then ends" {
+	local one other first second
+	twins
+	start "fs_name $one" "fs_directory /run/$P" "${SLEEPER[@]}"
+	await 'running*'
+	inside umount "/run/$P"
+	await '@(failing|halted)*is not mounted*'
+	halt 'service none'
+	is_gone '/bin/sleep 1001'
+	exec {first}<&- {second}<&-
+}
+
+@test "S11: a mount that a namespace without processes holds blocks the stop, and its directory stays" {
+	local one other first second before
+	twins
+	inside mkdir "/run/$P"
+	before=$(inside stat -c %i "/run/$P")
+	start "fs_name $one" "fs_directory /run/$P" 'fs_umount_retry_count 0'
+	await 'running*'
+	inside setsid -f unshare --mount sh -c 'exec nsenter --mount=/proc/1/ns/mnt sleep 1084 7</proc/self/ns/mnt' &>/dev/null
+	eventually pid_of 'sleep 1084'
+	ask tell halted
+	await 'blocked*is still in use*'
+	inside kill "$(pid_of 'sleep 1084')"
+	await 'halted*'
+	[ "$(inside stat -c %i "/run/$P")" = "$before" ]
+	exec {first}<&- {second}<&-
+}
+
+@test "S1: a reader who keeps the cache of an offline disk blocks the stop, and is named" {
+	local one other first second
+	twins
+	start "fs_name $one" "fs_directory /run/$P" 'fs_type ext4'
+	await 'running*'
+	inside setsid -f sleep 1091 <"$one" &>/dev/null
+	exec {first}<&- {second}<&-
+	opens_fail "$one" ENXIO
+	ask tell halted
+	await 'blocked*is open in process*(sleep)*'
+	inside kill "$(pid_of 'sleep 1091')"
+	await 'halted*'
+}
+
+@test "fs_umount_opt reaches umount, but for a lazy unmount" {
+	script umount
+	PATH=$T:$PATH start 'fs_name none' "fs_directory /run/$P" 'fs_type tmpfs' 'fs_umount_opt -fl'
+	await 'running*'
+	halt
+	trace_is "umount --no-mtab -f /run/$P"
+	run ! inside mountpoint "/run/$P"
+}
+
+@test "S12: a label must mean one disk, to which udev's link leads" {
+	local one other first second label=twin$$ at="fs_directory /run/$P"
+	twins
+	refuses() { run ! validate "fs_name $1" "$at" && [[ $output == *"$2"* ]]; }
+	inside mount --mkdir -t tmpfs -o mode=755 links /dev/disk
+	inside mkdir /dev/disk/by-label
+	inside ln -s "$one" "/dev/disk/by-label/$label"
+	inside ln -s "../disk/by-label/$label" "/dev/shm/$P"
+	refuses "LABEL=$label" "LABEL=$label: both"
+	refuses "/dev/disk//by-label/$label" "LABEL=$label: both"
+	refuses "/dev/shm/$P" "LABEL=$label: both"
+	start "fs_name LABEL=$label" "$at"
+	await "halted*ended*LABEL=$label: both*"
+	# This node's cache still has the former label.
+	e2label "$T/copy" "copy$$"
+	validate "fs_name /dev/shm/$P" "$at"
+	start "fs_name LABEL=$label" "$at"
+	await 'running*'
+	halt
+	inside ln -sf "$other" "/dev/disk/by-label/$label"
+	refuses "LABEL=$label" 'udevadm trigger'
+	refuses "/dev/shm/$P" 'no longer has that tag'
+	refuses "LABEL=none$$" 'no device of this node has it'
+	inside umount /dev/disk
+	rmdir --ignore-fail-on-non-empty /dev/disk
+	exec {first}<&- {second}<&-
+}
+
+@test "a bind mount ends though its source was renamed" {
+	inside mkdir -p /run/renamed/before
+	start 'fs_name /run/renamed/before' 'fs_directory /run/renamed.bound' 'fs_mount_opt "-o bind"'
+	await 'running*'
+	inside mv /run/renamed/{before,after}
+	halt '* none'
+	run ! inside mountpoint /run/renamed.bound
+}
+
+@test "no later mount passes between a bind mount and its source" {
+	inside mount --mkdir -t tmpfs --make-shared tree "/run/$P"
+	inside mkdir -p "/run/$P/source/"{one,two}
+	start "fs_name /run/$P/source" "fs_directory /run/$P/bound" 'fs_mount_opt "-o bind"'
+	await 'running*'
+	inside mount -t tmpfs one "/run/$P/source/one"
+	inside mount -t tmpfs two "/run/$P/bound/two"
+	run ! inside mountpoint "/run/$P/bound/one"
+	run ! inside mountpoint "/run/$P/source/two"
+	halt
+	inside mountpoint "/run/$P/source/one"
+}
+
+@test "S11: a loop device on its disk bars a start, and blocks a stop while it is open" {
+	local one other first second loop above
+	twins
+	loop_put() {
+		loop=$(unshare --mount losetup --find --show "$one")
+		exec {above}<"$loop"
+		losetup --detach "$loop"
+	}
+	loop_put
+	start "fs_name $one" "fs_directory /run/$P"
+	await 'halted*ended*loop device*'
+	finds 'in use' "fs_name $one" "fs_directory /run/$P"
+	exec {above}<&-
+	start "fs_name $one" "fs_directory /run/$P" 'fs_umount_retry_count 0'
+	await 'running*'
+	loop_put
+	ask tell halted
+	await 'blocked*loop device*'
+	exec {above}<&- {first}<&- {second}<&-
+	await 'halted*'
 }

@@ -114,8 +114,6 @@ awaits_lock_run() {
 	runs_on a
 	nodes kill a lockd
 	on a holdfast package stop db
-	# S11: nor can a dependant write below the mount that has gone.
-	grep -q 'cannot be made immutable' db.log || run ! on a touch /run/db/stray
 	nodes start a lockd
 	eventually on b holdfast package start --timeout 30 db --node b
 	runs_on b

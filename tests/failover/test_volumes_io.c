@@ -2,7 +2,7 @@
  *
  * test_volumes_io.c - what follows from the physical volumes that LVM reports.
  *
- * LINK: keeperclient failover/keeper/volumes_io.c failover/keeper/needs_io.c
+ * LINK: keeperclient failover/keeper/volumes_io.c failover/keeper/needs_io.c failover/keeper/lvm_io.c failover/keeper/volumes_active_io.c
  */
 #include <errno.h>
 #include <glob.h>
@@ -17,11 +17,9 @@
 #include <cmocka.h>
 
 #include "failover/keeper/storage.h"
-#include "failover/keeper/taken_io.h"
-#include "host/device.h"
+#include "host/device_free.h"
 #include "host/file.h"
 #include "host/mapping.h"
-#include "host/mounts.h"
 
 static const struct resource group = { .kind = RESOURCE_VOLUMES, .name = "holdfast-none" };
 static const struct package package = {
@@ -38,7 +36,7 @@ static int is_marked;
 /* The first of two mappings. They are active while they have a UUID, and a user keeps them so. */
 static char mapped_path[32] = "/guarded";
 static const char *mapped_uuid, *mapped_name = "holdfast--none-data";
-static int is_mounted, is_open, is_swap, lvm_status, is_locked, has_old_hints, is_nothing_guarded;
+static int is_mounted, is_open, is_swap, lvm_status, has_old_hints;
 static int scans;    /* commands that would read every disk */
 static int removals; /* without LVM */
 static int has_new_mark, is_left_to_the_package;
@@ -62,6 +60,8 @@ int mapping_may_be_open(const char *)
 
 int mapping_remove(const char *)
 {
+	if (!mapped_uuid)
+		return 0;
 	mapped_uuid = NULL;
 	return ++removals;
 }
@@ -72,16 +72,11 @@ int unlink(const char *path)
 	return 0;
 }
 
-void volumes_lock_free(const struct keeper *, const char *)
-{
-	is_locked = 0;
-}
-
 ssize_t file_read(const char *path, char *text, size_t size)
 {
 	if (strstr(path, "/unreadable"))
 		return -EMFILE;
-	if (strstr(path, "/disk") || !mapped_uuid)
+	if (!mapped_uuid)
 		return 0;
 	return snprintf(text, size, "%s\n", strstr(path, "uuid") ? mapped_uuid : mapped_name);
 }
@@ -96,29 +91,47 @@ uint64_t device_writes(const char *)
 	return 0;
 }
 
-int taken_end(const struct keeper *, const struct taken *, struct err *)
+int storage_free(const struct keeper *, struct free_target *, size_t, struct err *)
 {
 	return is_mounted = 0;
 }
 
-void mounts_openers_end(const char *, const char *, int signal)
+void device_parts_each(const char *, device_found *found, void *context)
+{
+	found("8:0", context);
+}
+
+void device_openers_signal(const char *, enum device_openers, int signal)
 {
 	is_open &= signal != SIGKILL;
 }
 
-int glob(const char *pattern, int, int (*)(const char *, int), glob_t *found)
+int glob(const char *, int, int (*)(const char *, int), glob_t *found)
 {
-	static char *paths[] = { mapped_path, (char *)"/guarded" }, *disk = (char *)"/disk";
+	static char *paths[] = { mapped_path, (char *)"/guarded" };
 
 	*found = (glob_t){ .gl_pathc = mapped_uuid ? 2 : 0, .gl_pathv = paths };
-	if (!strstr(pattern, "dm-*"))
-		*found = (glob_t){ .gl_pathc = strstr(pattern, "slaves") != NULL,
-				   .gl_pathv = &disk };
 	return 0;
 }
 
 void globfree(glob_t *)
 {
+}
+
+/* Each line of `rows` is "SYSTEM-ID,AUTOACTIVATION,DISK,UUID". */
+static void report_print(char *out, size_t size, const char *rows)
+{
+	json_auto_t *list = json_array();
+	json_auto_t *answer = json_pack("{s:[{s:O}]}", "report", "vg", list);
+	char id[8], activates[8], disk[32], uuid[8];
+
+	for (int used; sscanf(rows, " %7[^,],%7[^,],%31[^,],%7s%n", id, activates, disk, uuid,
+			      &used) == 4;
+	     rows += used)
+		json_array_append_new(list, json_pack("{ssssssss}", "vg_systemid", id,
+						      "vg_autoactivation", activates, "pv_name",
+						      disk, "vg_uuid", uuid));
+	out[json_dumpb(answer, out, size - 1, 0)] = '\0';
 }
 
 int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
@@ -135,14 +148,16 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 	}
 	err->rc = RC_STATE;
 	sleep(lvm_seconds);
-	if (out)
-		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
+	if (strcmp(argv[1], "systemid") == 0)
+		snprintf(out, size, "  system ID: a\n");
+	if (strcmp(argv[1], "vgs") == 0)
+		report_print(out, size, report);
 	if (report_without_devices_file && strcmp(argv[last], "--devicesfile=") == 0)
-		snprintf(out, size, "%s", report_without_devices_file);
+		report_print(out, size, report_without_devices_file);
 	if (last > 2 && strcmp(argv[2], "--setautoactivation") == 0)
 		is_left_to_the_package = strcmp(argv[3], "n") == 0;
 	changes += strcmp(argv[1], "vgchange") == 0;
-	if (argv[2] && strcmp(argv[2], "-an") == 0 && !lvm_status && !is_locked && !is_mounted &&
+	if (argv[2] && strcmp(argv[2], "-an") == 0 && !lvm_status && !is_mounted &&
 	    !is_open && !is_swap)
 		mapped_uuid = NULL;
 	return lvm_status;
@@ -164,14 +179,14 @@ unsigned storage_guards(const struct keeper *)
 	return 1;
 }
 
-int storage_guards_have(const struct keeper *, const char *)
+bool copies_guards_have(const struct keeper *, const char *)
 {
 	return 1;
 }
 
 int storage_is_guarded(const struct keeper *, const char *path)
 {
-	return !is_nothing_guarded && strstr(path, "/guarded");
+	return strstr(path, "/guarded") != nullptr;
 }
 
 int storage_owner_check(const struct keeper *, const char *path, struct err *err)
@@ -179,7 +194,7 @@ int storage_owner_check(const struct keeper *, const char *path, struct err *err
 	return strcmp(path, "/foreign") ? 0 : err_set(err, RC_CONFIG, NULL, "another lock's");
 }
 
-int storage_copy_check(const struct keeper *, const char *path, struct err *err)
+int copies_guard_check(const struct keeper *, const char *path, struct err *err)
 {
 	return strcmp(path, "/copy") ? 0 : err_set(err, RC_CONFIG, NULL, "a copy");
 }
@@ -285,7 +300,7 @@ static void lvm_reads_no_other_disk_unless_the_group_lacks_one(void **)
 	scans = 0;
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), 0);
 	assert_true(is_left_to_the_package);
-	is_marked = is_locked = 1;
+	is_marked = 1;
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
 	assert_int_equal(scans + removals, 0);
 	report = "  a,0,[unknown],u1\n  a,0,/guarded,u1\n";
@@ -304,17 +319,6 @@ static void only_an_idle_group_stops_without_lvm(void **)
 	is_swap = 0;
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
 	lvm_status = 0;
-}
-
-static void the_volumes_of_an_agent_are_freed_too(void **)
-{
-	mapped_uuid = "LVM-u1";
-	is_mounted = is_open = is_locked = is_nothing_guarded = 1;
-	volumes_agent_free(&nobody, &group);
-	assert_true(is_mounted && is_open);
-	is_nothing_guarded = 0;
-	volumes_agent_free(&nobody, &group);
-	assert_false(is_mounted || is_open || is_locked);
 }
 
 static void a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection(void **)
@@ -394,7 +398,6 @@ int main(void)
 		cmocka_unit_test(a_group_that_is_active_outside_its_package_is_refused),
 		cmocka_unit_test(a_stop_ends_who_uses_a_volume),
 		cmocka_unit_test(a_stop_ends_a_group_with_a_new_name_or_a_new_uuid),
-		cmocka_unit_test(the_volumes_of_an_agent_are_freed_too),
 		cmocka_unit_test(lvm_reads_no_other_disk_unless_the_group_lacks_one),
 		cmocka_unit_test(only_an_idle_group_stops_without_lvm),
 		cmocka_unit_test(

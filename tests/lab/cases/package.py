@@ -47,15 +47,6 @@ FILES = {
     f"{service_manager.UNITS}/user.service":
         "[Unit]\nAfter=multi-user.target\n[Service]\nExecStart=/bin/sleep 10000\n"
         "ExecStop=/bin/sh -c 'echo its user finds rows $$(systemctl is-active rows) >/dev/mark'\n",
-    "/etc/agent.conf": "package_name db\nnode_name a\nscript_log_file /run/log.txt\nagent_name lv\nagent_type ocf:/bin/LVM-activate\n"
-                       "agent_parameter vgname shared-data\nagent_parameter lvname rows\nagent_start_timeout 240\nagent_halt_timeout 240\n",
-    "/bin/LVM-activate": """#!/bin/sh
-case $1 in
-start) lvm lvchange -ay shared-data/rows ;;
-stop) lvm lvchange -an shared-data/rows ;;
-monitor) [ -e /dev/shared-data/rows ] || exit 7 ;;
-esac
-""",
     "/bin/row": """#!/bin/sh
 read -r row || exit
 if echo $row >>rows && sync rows; then echo stored $row on $HOSTNAME; else echo work fails >/dev/mark; fi
@@ -145,7 +136,7 @@ def volumes(lab):
     lab.check(not any("takes the disks away" in line.text for line in a.marks), "a keeps its lock to the end")
 
 
-@case("a group moves after vgextend, and while LVM asks questions; a suspended volume stops", bound=1200, guests=2)
+@case("a group moves after vgextend, once LVM has its answer; a suspended volume stops", bound=1200, guests=2)
 def upkeep(lab):
     pair = Served(lab, 30, spare_disks=2)
     a, b = pair.a, pair.b
@@ -153,20 +144,18 @@ def upkeep(lab):
     b.run("lvm vgextend shared-data /dev/vdc && lvm lvcreate -L 8M -n old shared-data /dev/vdc && "
           "lvm vgcreate other /dev/vdd && lvm lvcreate -L 8M -n old other", within=PATIENCE)
     for command, group in (("lvremove shared-data/old", "shared-data"), ("vgremove other", "other")):
-        b.start(f"sleep 1000 | lvm {command}", name=group)
+        b.start(f"until [ -e /run/{group}.answer ]; do sleep 1; done | lvm {command}", name=group)
         b.run(f"until [ -e /run/lock/lvm/V_{group} ]; do sleep 1; done", within=PATIENCE)
-    a.run("holdfast package move db", within=PATIENCE)
+    move = a.start("holdfast package move db", name="move")
+    b.run("until grep 'waits for a command of LVM' /run/log.txt; do sleep 1; done", within=PATIENCE)
+    lab.check(not any(line.text == "work begins" for line in a.marks), "the move waits for the question about its group")
+    b.run("touch /run/shared-data.answer")
+    lab.check(move.wait(within=PATIENCE) == 0, "it goes on when that command has ended")
     pair.check_rows()
-    lab.check(any("gets SIGINT" in line.text for line in b.marks), "the question about its own group is ended")
     lab.check(not any("has failed" in line.text or "timed out" in line.text for line in b.marks), "the stop succeeds")
     b.run("pidof lvm")
     a.run("dmsetup suspend shared--data-rows && holdfast package stop db", within=PATIENCE)
     lab.check(any("is resumed" in line.text for line in a.marks), "a volume that is suspended is resumed for the stop")
-    a.run("holdfast package remove --yes db && holdfast package add /etc/agent.conf && "
-          "lvm lvcreate -s -L 8M -n backup shared-data/rows /dev/sda && mkdir /backup && "
-          "mount -o ro /dev/shared-data/backup /backup", within=2 * PATIENCE)
-    a.run("holdfast package stop db; ! ls /sys/block/sda/holders | grep .", within=PATIENCE)
-    lab.check(not any("is blocked" in line.text for line in a.marks), "a mounted snapshot does not block the stop of an agent")
 
 
 @case("S11: a group that the admin has made anew is stopped, and so is the old one", bound=1200, guests=2)
