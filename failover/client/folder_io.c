@@ -4,6 +4,7 @@
  */
 #include "failover/client/folder_io.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -20,32 +21,18 @@
 #include "host/clock.h"
 #include "host/json.h"
 
-enum { RESERVE_BYTES = 128 * 1024, RESERVE_INODES = 16, PAGE_BYTES = 4096 };
-
 const struct field keeper_report_fields[] = {
-	FIELD(struct keeper_report, state),
-	FIELD(struct keeper_report, failure),
-	FIELD(struct keeper_report, halt_failure),
-	FIELD(struct keeper_report, fails_fast),
-	FIELD(struct keeper_report, has_leftovers),
-	FIELD(struct keeper_report, is_unleased),
-	FIELD(struct keeper_report, restarts),
-	FIELD(struct keeper_report, text),
-	FIELD(struct keeper_report, halted_service),
-	FIELD(struct keeper_report, is_role_unsure),
-	FIELD(struct keeper_report, is_maintained),
-	FIELD(struct keeper_report, is_baseless),
-	FIELD(struct keeper_report, is_revoked),
-	FIELD(struct keeper_report, restart_why),
-	FIELD(struct keeper_report, is_left),
-	FIELD(struct keeper_report, detaches),
-	FIELD(struct keeper_report, cycle),
-	FIELD(struct keeper_report, is_spared),
-	FIELD(struct keeper_report, has_inner_lock),
-	FIELD(struct keeper_report, is_restarting),
-	FIELD(struct keeper_report, killed_service),
-	FIELD(struct keeper_report, is_halt_spared),
-	{ 0 },
+	FIELD(struct keeper_report, state),	     FIELD(struct keeper_report, failure),
+	FIELD(struct keeper_report, halt_failure),   FIELD(struct keeper_report, fails_fast),
+	FIELD(struct keeper_report, has_leftovers),  FIELD(struct keeper_report, is_unleased),
+	FIELD(struct keeper_report, restarts),	     FIELD(struct keeper_report, text),
+	FIELD(struct keeper_report, halted_service), FIELD(struct keeper_report, is_role_unsure),
+	FIELD(struct keeper_report, is_maintained),  FIELD(struct keeper_report, is_baseless),
+	FIELD(struct keeper_report, is_revoked),     FIELD(struct keeper_report, restart_why),
+	FIELD(struct keeper_report, is_left),	     FIELD(struct keeper_report, detaches),
+	FIELD(struct keeper_report, cycle),	     FIELD(struct keeper_report, is_spared),
+	FIELD(struct keeper_report, is_restarting),  FIELD(struct keeper_report, killed_service),
+	FIELD(struct keeper_report, is_halt_spared), { 0 },
 };
 
 const struct field keeper_wish_fields[] = {
@@ -67,21 +54,36 @@ static json_t *text_pack(const char *text)
 	return json_string(clean);
 }
 
+static int64_t number_get(const void *at, size_t bytes)
+{
+	if (bytes == sizeof(bool))
+		return *(const bool *)at;
+	if (bytes == sizeof(int32_t))
+		return *(const int32_t *)at;
+	assert(bytes == sizeof(int64_t));
+	return *(const int64_t *)at;
+}
+
+static void number_set(void *at, size_t bytes, int64_t value)
+{
+	if (bytes == sizeof(bool))
+		*(bool *)at = value != 0;
+	else if (bytes == sizeof(int32_t))
+		*(int32_t *)at = (int32_t)value;
+	else
+		*(int64_t *)at = value;
+}
+
 json_t *fields_pack(const struct field *fields, const void *from)
 {
 	json_t *object = json_object();
 
 	for (const struct field *field = fields; field->name; field++) {
 		const void *at = (const char *)from + field->offset;
-		json_t *value;
 
-		if (field->bytes == sizeof(int32_t))
-			value = json_integer(*(const int32_t *)at);
-		else if (field->bytes == sizeof(int64_t))
-			value = json_integer(*(const int64_t *)at);
-		else
-			value = text_pack(at);
-		json_object_set_new(object, field->name, value);
+		json_object_set_new(object, field->name,
+				    field->is_text ? text_pack(at)
+						   : json_integer(number_get(at, field->bytes)));
 	}
 	return object;
 }
@@ -91,12 +93,10 @@ void fields_unpack(const struct field *fields, void *to, const json_t *object)
 	for (const struct field *field = fields; field->name; field++) {
 		void *at = (char *)to + field->offset;
 
-		if (field->bytes == sizeof(int32_t))
-			*(int32_t *)at = (int32_t)member_number(object, field->name);
-		else if (field->bytes == sizeof(int64_t))
-			*(int64_t *)at = member_number(object, field->name);
-		else
+		if (field->is_text)
 			snprintf(at, field->bytes, "%s", member_text(object, field->name));
+		else
+			number_set(at, field->bytes, member_number(object, field->name));
 	}
 }
 
@@ -114,6 +114,8 @@ const char *keeper_numbered(const char *file, unsigned number)
 	snprintf(name, sizeof name, "%s.%u", file, number);
 	return name;
 }
+
+enum { RESERVE_BYTES = 128 * 1024, RESERVE_INODES = 16, PAGE_BYTES = 4096 };
 
 /* Not by keeper_numbered(): the caller may still use its answer. */
 static const char *inode_path(char path[PATH_MAX], const char *name, unsigned number)
@@ -141,7 +143,7 @@ int keeper_reserve(const char *name)
 	return error ? -1 : 0;
 }
 
-int keeper_lacks_room(const char *folder)
+bool keeper_lacks_room(const char *folder)
 {
 	struct statvfs room;
 

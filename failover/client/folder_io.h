@@ -4,23 +4,19 @@
  *
  * Callers: keeper_io.c, the keeper, cmrunserv and cmhaltserv.
  *
- * The folder is NAME in $HOLDFAST_PACKAGES_DIR, or in /run/holdfast/packages. Records are JSON, for another version
- * may take up what this one has detached. Each is replaced whole, and never flushed: none outlives the machine.
+ * The directory is NAME in $HOLDFAST_PACKAGES_DIR, or in /run/holdfast/packages. /run/holdfast is a
+ * tmpfs of its own, so no other program fills it. Each file is replaced whole, and never flushed:
+ * none outlives the machine. Records are JSON, so that a later version can take them up.
  *
  *	text		as in copy_text_io.h			by whoever starts the keeper
  *	order		struct keeper_order			the same
  *	wish.N		struct keeper_wish for resource N	by cmrunserv and cmhaltserv
- *	bell		a FIFO: one of these has changed, or a ping
- *	reserve		room for all others, when the file system is full
- *	reserve.N	inodes, likewise
- *	alive		locked while a keeper lives; after a failed halt it tells why, to whoever has kept it open
+ *	added.IP	as in added_io.h			by cmmodnet
+ *	bell		a FIFO: an order or a wish has changed, or a ping
+ *	alive		locked while a keeper lives
  *	report		struct keeper_report			by the keeper
  *	memory		what the next keeper must know		the same
- *	result.N	how a call has ended			by the child that made it
- *	process.N	the main process of a service		by itself
- *	stray.KIND	what ran before has not stopped yet	by the first start
- *	added.IP	as in added_io.h			by cmmodnet
- *	lasting		an address has no lifetime		by cmmodnet, in a start by hand
+ *	state.N		what the driver of resource N must know	by that driver
  *
  * clusterd reads the text, `is_by_hand` of the order and `state` of the report (cluster/client/keepers_io.h).
  */
@@ -30,22 +26,23 @@
 #include <jansson.h>
 #include <limits.h>
 #include <stddef.h>
-#include <sys/stat.h>
 
 /* A keeper inherits `alive` here, with a lock of the open file on byte 0. It trades that for a lock of its process on
  * byte 1, which names it, and which its children do not inherit. */
 enum { KEEPER_ALIVE_FD = 3 };
 
-/* The stop of a service notes its signals in the mode of process.N, which needs no room. */
-enum { PROCESS_GOT_TERM = S_IXGRP, PROCESS_GOT_KILL = S_IXOTH };
-
-/* A member of a struct: an integer of 4 or 8 bytes, or else a text. A list of them ends with zeros. */
+/* A member of a struct, and its name in a JSON object. A list of them ends with zeros. */
 struct field {
 	const char *name;
-	size_t offset, bytes;
+	size_t offset;
+	size_t bytes; /* of a number: 1 for a bool, 4 or 8 */
+	bool is_text;
 };
 
-#define FIELD(type, member) { #member, offsetof(type, member), sizeof(((type *)0)->member) }
+#define FIELD_AS(name, type, member)                                                               \
+	{ name, offsetof(type, member), sizeof(((type *)0)->member),                               \
+	  _Generic(((type *)0)->member, char *: true, default: false) }
+#define FIELD(type, member) FIELD_AS(#member, type, member)
 
 json_t *fields_pack(const struct field *fields, const void *from);
 
@@ -71,7 +68,7 @@ const char *keeper_numbered(const char *file, unsigned number);
 int keeper_reserve(const char *name);
 
 /* Is the file system of this folder too full for one more package? */
-int keeper_lacks_room(const char *folder);
+bool keeper_lacks_room(const char *folder);
 
 /* symlink(2), if need be with room that the package has set aside. */
 int keeper_link_make(const char *name, const char *text, const char *path);
@@ -87,7 +84,7 @@ int keeper_room_make(const char *name);
 int keeper_file_put(const char *name, const char *file, const char *text);
 int keeper_record_put(const char *name, const char *file, json_t *record);
 
-/* For `lasting`, and for the order of a copy that is detached or runs by hand. The lockd that takes its disks holds it too.
+/* Lock the directory, to change the order of an instance that is detached or was started by hand.
  * Returns a descriptor to close, or -1: there is no folder, or another has kept the lock for `wait_ms`. */
 enum { KEEPER_LOCK_MS = 30000 };
 int keeper_folder_lock(const char *name, int wait_ms);

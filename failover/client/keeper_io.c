@@ -17,7 +17,6 @@
 
 #include "cluster/client/keepers_io.h"
 #include "failover/client/folder_io.h"
-#include "failover/client/trace_io.h"
 #include "host/clock.h"
 #include "host/cluster_file.h"
 #include "host/file.h"
@@ -29,16 +28,25 @@
 enum { AFTER_END_MS = 200, KILL_MS = 500, KILL_AGAIN_MS = 5 };
 
 static const struct field order_fields[] = {
-	FIELD(struct keeper_order, wanted),	   FIELD(struct keeper_order, proven),
-	FIELD(struct keeper_order, epoch),	   FIELD(struct keeper_order, stop_by),
-	FIELD(struct keeper_order, is_maintained), FIELD(struct keeper_order, is_by_hand),
-	FIELD(struct keeper_order, resets),	   FIELD(struct keeper_order, halt_reason),
-	FIELD(struct keeper_order, reset_service), FIELD(struct keeper_order, was_promoted),
-	FIELD(struct keeper_order, lock_sum),	   FIELD(struct keeper_order, drain_ms),
-	FIELD(struct keeper_order, trusts_ids),	   FIELD(struct keeper_order, is_diskless),
-	FIELD(struct keeper_order, is_baseless),   FIELD(struct keeper_order, detaches),
-	FIELD(struct keeper_order, is_base),	   FIELD(struct keeper_order, is_needed),
-	FIELD(struct keeper_order, cycle),	   { 0 },
+	FIELD(struct keeper_order, wanted),
+	FIELD(struct keeper_order, proven),
+	FIELD(struct keeper_order, epoch),
+	FIELD(struct keeper_order, stop_by),
+	FIELD(struct keeper_order, is_maintained),
+	FIELD(struct keeper_order, is_by_hand),
+	FIELD(struct keeper_order, resets),
+	FIELD(struct keeper_order, halt_reason),
+	FIELD(struct keeper_order, reset_service),
+	FIELD(struct keeper_order, was_promoted),
+	FIELD(struct keeper_order, drain_ms),
+	FIELD(struct keeper_order, trusts_ids),
+	FIELD(struct keeper_order, is_diskless),
+	FIELD(struct keeper_order, is_baseless),
+	FIELD(struct keeper_order, detaches),
+	FIELD(struct keeper_order, is_base),
+	FIELD(struct keeper_order, is_needed),
+	FIELD(struct keeper_order, cycle),
+	{ 0 },
 };
 
 static json_t *children; /* the pids of keepers that this process must reap */
@@ -175,9 +183,6 @@ int keeper_start(const char *name, const char *text, const struct keeper_order *
 
 	if (program_find("holdfast-keeper", program, err))
 		return err->rc;
-	/* S11: a keeper without a memory starts everything anew. */
-	if (!text && keeper_lacks(name, "memory") && traces_restore(err))
-		return err->rc;
 	if (!text && keeper_lacks(name, "report"))
 		return err_set(err, RC_STATE, NULL, "package %s is not on this machine", name);
 	if (mkdir(keeper_path(path, name, ""), 0700) && folder_make(path, 0700))
@@ -187,10 +192,7 @@ int keeper_start(const char *name, const char *text, const struct keeper_order *
 		return err_set(err, RC_BUSY, NULL, "package %s has a keeper on this machine", name);
 	if (alive < 0)
 		return folder_failed(name, err);
-	if (text && ftruncate(alive, 0))
-		rc = folder_failed(name, err);
-	else
-		rc = text ? folder_fill(name, text, order, err) : keeper_tell(name, order, err);
+	rc = text ? folder_fill(name, text, order, err) : keeper_tell(name, order, err);
 	if (rc == 0) {
 		rc = keeper_spawn(program, name, alive, err);
 		if (rc && text)
@@ -202,21 +204,9 @@ int keeper_start(const char *name, const char *text, const struct keeper_order *
 
 /* ---- orders and reports ---- */
 
-static int order_stands(const char *name, const struct keeper_order *order)
-{
-	json_t *wanted = fields_pack(order_fields, order), *written = keeper_record(name, "order");
-	const int is_same = json_equal(wanted, written);
-
-	json_decref(wanted);
-	json_decref(written);
-	return is_same;
-}
-
-/* A keeper can so be started again without any room. */
 int keeper_tell(const char *name, const struct keeper_order *order, struct err *err)
 {
-	if (!order_stands(name, order) &&
-	    keeper_record_put(name, "order", fields_pack(order_fields, order)))
+	if (keeper_record_put(name, "order", fields_pack(order_fields, order)))
 		return folder_failed(name, err);
 	keeper_ring(name);
 	return 0;
@@ -281,11 +271,8 @@ unsigned keeper_leftovers(const char *name, unsigned self)
 	struct keeper_report report;
 	unsigned nodes = nodes_read(name, "left");
 	char path[PATH_MAX];
-	struct stat folder;
 
-	if (access(keeper_path(path, KEEPER_UNSAVED, ""), F_OK) == 0 ||
-	    (stat(cluster_file_path(path, "packages"), &folder) == 0 &&
-	     folder.st_mode & KEEPER_UNSAVED_MODE))
+	if (access(keeper_path(path, KEEPER_UNSAVED, ""), F_OK) == 0)
 		return UINT16_MAX;
 	if (keeper_read(name, &report, NULL) == 0 && (report.has_leftovers || report.is_left))
 		nodes |= 1U << (self - 1);
@@ -355,15 +342,14 @@ int keeper_forget(const char *name, const struct keeper_report *seen)
 	struct keeper_report now;
 	int may_go;
 
-	/* Without its folder there is nothing to forget. Without room for `alive` nothing can start. */
-	if (alive < 0 && errno != ENOSPC)
+	/* Without its folder there is nothing to forget. */
+	if (alive < 0)
 		return errno == ENOENT;
 	may_go = keeper_read(name, &now, NULL) ||
 		 (now.state == COPY_HALTED && keeper_reports_are_same(&now, seen));
 	if (may_go)
 		folder_remove(name);
-	if (alive >= 0)
-		close(alive);
+	close(alive);
 	return may_go;
 }
 
@@ -510,9 +496,7 @@ int keepers_watch(uv_loop_t *loop, void (*changed)(const char *name), struct err
 			       "%s: cannot be watched: %s", path, strerror(errno));
 	watch.names = json_object();
 	watch.changed = changed;
-	/* S1: the caller takes what it is not told of for halted. */
-	if (traces_restore(err))
-		return err->rc;
+	/* S1: the caller takes a package that it is not told of for halted. */
 	if (keepers_each(folder_watch))
 		return folder_failed("", err);
 	uv_poll_start(&watch.poll, UV_READABLE, events_read);

@@ -20,55 +20,56 @@
 
 enum halt_reason { HALT_BY_ADMIN, HALT_BY_FAILURE, HALT_BY_PLAN };
 
+/* The desired state of a package on this machine. */
 struct keeper_order {
-	/* COPY_RUNNING, COPY_PROMOTED; COPY_HALTED, which also cuts a start short; or COPY_DETACHED: all goes on without
-	 * any daemon, and the keeper ends. */
+	/* COPY_RUNNING or COPY_PROMOTED. COPY_HALTED also cuts a start short. With COPY_DETACHED the
+	 * resources go on without any daemon, and the keeper ends. */
 	enum copy_state wanted;
-	unsigned proven;   /* of former copies: each resource waits for its own proof (S5) */
-	uint64_t epoch;	   /* of the start: the fencing token */
-	mono_t stop_by;	   /* all must be over by then, however roughly; or MONO_NEVER */
-	int is_maintained; /* watch, but neither restart nor fail */
-	int is_diskless;   /* its guarded disks are away, and its halt has had its time */
-	int is_baseless; /* it fails or halts, and a package that it needs has stopped first, or is in maintenance */
-	int is_base;	   /* another package needs it on the same node */
-	int is_needed;	   /* by a package that has a copy on any node */
-	unsigned cycle;	   /* of the report: the last one for which its dependants have stopped */
-	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
-	uint32_t lock_sum; /* of a start by hand: package_lock_sum() at that time */
-	uint32_t drain_ms; /* IO_DRAIN_TIME, which may have been raised since the keeper began */
-	int trusts_ids;	   /* of a start by hand: its guarded disks need show no key */
-	int was_promoted;  /* when it was last detached; it is attached in that role */
-	unsigned detaches; /* how often COPY_DETACHED has been ordered */
-	unsigned resets;   /* when it changes, restarts count from 0 */
+	unsigned proven;    /* about former instances; each resource waits for its own proof (S5) */
+	uint64_t epoch;	    /* of the start: the fencing token */
+	mono_t stop_by;	    /* the halt must be over by then, even by force; or MONO_NEVER */
+	bool is_maintained; /* monitor, but neither restart nor fail */
+	bool is_diskless;   /* its guarded disks are unreachable, and its halt has had its time */
+	bool is_baseless;   /* a package that it needs has stopped first, or is in maintenance */
+	bool is_base;	    /* another package needs it on the same node */
+	bool is_needed;	    /* by a package that has an instance on any node */
+	bool is_by_hand;    /* the operator's confirmation stands in for lease and lock */
+	bool trusts_ids;    /* of a start by hand: its guarded disks need show no key */
+	bool was_promoted;  /* when it was last detached; it is attached in that role */
+	unsigned cycle;	    /* the last one of the report for which its dependants have stopped */
+	uint32_t drain_ms;  /* IO_DRAIN_TIME, which may have been raised since the keeper began */
+	unsigned detaches;  /* how often COPY_DETACHED has been ordered */
+	unsigned resets;    /* when this changes, restarts count from 0 */
 	enum halt_reason halt_reason;
-	char reset_service[CLUSTER_WORD_BYTES]; /* those of this one; "": of all */
+	char reset_service[CLUSTER_WORD_BYTES]; /* only those of this service; "": of all */
 };
 
+/* The status of a package on this machine. */
 struct keeper_report {
-	/* HALTED is said only when nothing is left (S11); then the keeper ends. After a failed start it clears up
-	 * by itself. After a later failure it says FAILING, and waits for the order. BLOCKED: it goes on trying. */
+	/* HALTED means that nothing is left (S11); then the keeper ends. After a failed start it
+	 * halts by itself. After a later failure it reports FAILING, and waits for the order to halt.
+	 * While BLOCKED it goes on trying to halt. */
 	enum copy_state state;
-	enum failure failure;	   /* of the start, or while it ran */
-	enum failure halt_failure; /* also if a rougher means has worked */
-	int fails_fast;		   /* the resource that failed has this setting */
-	int is_spared;		   /* that failure came in maintenance, or before a keeper ran */
-	int is_halt_spared;	   /* that of the halt came in maintenance, or after a spared one */
-	int has_inner_lock;	   /* a `lock run` has begun in it */
-	int has_leftovers;	   /* perhaps, even when HALTED: a script has not cleared up */
-	int is_left; /* it has halted by a revocation, and a resource or a user of its disks is left */
-	int is_revoked;	    /* its disks were taken from what did not stop */
-	int is_unleased;    /* some of it is still detached, or as it was started by hand */
-	int is_role_unsure; /* as in struct copy */
-	int is_maintained;  /* as in the last order that it has read */
-	int is_baseless;    /* likewise */
-	unsigned detaches;  /* of those in the order, how many it has read to be over */
-	unsigned cycle;	    /* the serial of the present restart of an agent or a unit; 0: none */
-	int is_restarting;  /* a resource that has run is down, and is to start again */
-	int is_alive;	    /* the keeper */
-	int is_unread;	    /* the report cannot be read, and STARTING stands in for it */
-	unsigned restarts;  /* of all its resources together */
-	char text[256];	    /* what it does or waits for; or what has failed */
-	char restart_why[256];			 /* of the last one */
+	enum failure failure;	   /* of the start, or while the package ran */
+	enum failure halt_failure; /* also if the halt has then succeeded by force */
+	bool fails_fast;	   /* the resource that has failed has this setting */
+	bool is_spared;		   /* the failure came in maintenance, or before anything was run */
+	bool is_halt_spared;	   /* the halt has failed in maintenance, or after such a failure */
+	bool has_leftovers;	   /* an unclean stop: a script or agent may have left something */
+	bool is_revoked;	   /* its disks were taken from a resource that did not stop */
+	bool is_left;		   /* and that resource, or a user of the disks, is still there */
+	bool is_unleased;	   /* a resource is still detached, or was started by hand */
+	bool is_role_unsure;	   /* as in struct copy */
+	bool is_maintained;	   /* as in the last order that the keeper has read */
+	bool is_baseless;	   /* likewise */
+	bool is_restarting;	   /* a resource that has run is down, and is to start again */
+	bool is_alive;		   /* the keeper */
+	bool is_unread;		   /* the report cannot be read, and STARTING stands in for it */
+	unsigned detaches;	   /* how many of the ordered detaches are over */
+	unsigned cycle;		   /* numbers the present restart of an agent or a unit; 0: none */
+	unsigned restarts;	   /* of all resources together */
+	char text[256];		   /* what the keeper does or waits for, or what has failed */
+	char restart_why[256];	   /* the cause of the last restart */
 	char halted_service[CLUSTER_WORD_BYTES]; /* the first that cmhaltserv has halted */
 	char killed_service[CLUSTER_WORD_BYTES]; /* the first whose last stop needed SIGKILL */
 };
@@ -106,9 +107,6 @@ enum crash_finding {
 /* An empty folder beside those of the keepers: the state folder lacks some leftovers or detached copies. Then any package may
  * have left something on any node. */
 #define KEEPER_UNSAVED ".unsaved"
-
-/* The same, as a bit in the mode of `packages` in the state folder. A mode needs no room. */
-#define KEEPER_UNSAVED_MODE S_ISVTX
 
 /* The nodes on which it may have left something, as far as this machine's files know; node n is bit n - 1. They are
  * those of packages/NAME.left in the state folder, and `self` if the last report says so. This may wait for the disk. */

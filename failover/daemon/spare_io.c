@@ -6,14 +6,13 @@
  * When NAME.conf goes, so do NAME.log and NAME.log.1; on a node that was down, when it returns.
  * The records of starts by hand go once the log has those copies.
  * While one of these two marks waits for the disk, KEEPER_UNSAVED says so. That outlasts a restart of packaged (S1).
- * Once the disk has refused one, KEEPER_UNSAVED_MODE says so too. That outlasts a reboot.
+ * A mark for which the disk has no room is left empty, which stands for all nodes.
  *
  * Caller: the loop. A worker writes, so a slow or full disk delays nothing.
  */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster/client/keepers_io.h"
@@ -114,20 +113,15 @@ int spares_take_over(void)
 	return -1;
 }
 
-/* Returns 0 or an errno. */
-static int unsaved_mode_set(int is_wanted)
+/* S1: an empty file needs no block, and outlasts a reboot. */
+static void mark_empty(const char *path)
 {
-	const int fd = open(spares.folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	struct stat folder;
-	int error = 0;
+	const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
 	if (fd < 0)
-		return errno;
-	if (fstat(fd, &folder) || (!!(folder.st_mode & KEEPER_UNSAVED_MODE) != is_wanted &&
-				   (fchmod(fd, folder.st_mode ^ KEEPER_UNSAVED_MODE) || fsync(fd))))
-		error = errno;
+		return;
+	fsync(fd);
 	close(fd);
-	return error;
 }
 
 static void work(uv_work_t *)
@@ -148,9 +142,10 @@ static void work(uv_work_t *)
 		if (file_replace(path, json_string_value(text), json_string_length(text))) {
 			spares.error = errno;
 			spares.lacks_a_mark |= is_mark(name);
+			if (is_mark(name))
+				mark_empty(path);
 		}
 	}
-	spares.error = unsaved_mode_set(spares.lacks_a_mark) ?: spares.error;
 	others_remove();
 }
 

@@ -6,6 +6,7 @@
  * after its stop (S11). A stop that follows the killing runs in a second group, beside the package's: lockd may have
  * closed that one, or may still be killing in it.
  */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -14,18 +15,11 @@
 #include <unistd.h>
 
 #include "failover/client/added_io.h"
-#include "failover/client/awake_io.h"
-#include "failover/keeper/keeper.h"
+#include "failover/keeper/call_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/thaw_io.h"
 #include "host/clock.h"
 #include "host/confine.h"
-
-const struct field call_result_fields[] = {
-	FIELD(struct call_result, pid),	    FIELD(struct call_result, start),
-	FIELD(struct call_result, outcome), FIELD(struct call_result, ended_at),
-	FIELD(struct call_result, text),    { 0 },
-};
 
 const struct resource_driver *driver_of(const struct resource *resource)
 {
@@ -205,8 +199,6 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 		return 0;
 	if (may_stop_another(resource, it))
 		pid_files_hide(keeper, resource);
-	if (it->may_glance && driver->glance && driver->glance(resource->name))
-		return 0;
 	if (it->call == CALL_STOP || it->call == CALL_KILL)
 		optional(driver->stop_begin, keeper, resource, err);
 	if (it->call == CALL_KILL)
@@ -220,7 +212,7 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 static mono_t call_until(const struct keeper_core *core, const struct keep_item *it)
 {
 	return core->run.phase == COPY_HALTING
-		       ? mono_min(it->until, mono_min(core->run.halt_until, core->rough_at))
+		       ? mono_min(it->until, mono_min(core->halt_until, core->rough_at))
 		       : it->until;
 }
 
@@ -260,14 +252,15 @@ static void remains_drain(const struct keeper *keeper, const struct keeper_core 
 	const struct resource *resource = &keeper->package->resources[item - 1];
 	const struct keep_item *it = &core->items[item];
 	const int is_planned = core->run.phase == COPY_HALTING && !core->run.failure;
-	const mono_t half = awake_after(mono_left_ms(core->now, it->until) / 2);
+	const mono_t half = mono_add_ms(clock_now(), mono_left_ms(core->now, it->until) / 2);
 	char group[GROUP_NAME_BYTES];
 
 	group_derive(keeper->group, item, 1, group);
 	if (may_ask_agent && (!it->has_stopped || may_have_stray(resource, it)))
 		agent_end_await(keeper, resource, group_looks_empty(group) ? MONO_NEVER : half);
 	if (program_await_end(group, 0,
-			      mono_min(half, awake_after(is_planned ? QUIET_MS : FAILED_QUIET_MS))))
+			      mono_min(half, mono_add_ms(clock_now(),
+							 is_planned ? QUIET_MS : FAILED_QUIET_MS))))
 		return;
 	keeper_say("%s: its processes get SIGTERM, and SIGKILL if this drain is cut short",
 		   resource->name);
@@ -290,7 +283,7 @@ static void daemons_wait_allow(const struct keeper_core *core, unsigned item)
 	    !mono_is_never(core->order.stop_by) || it->call == CALL_CHECK || it->call > CALL_STOP)
 		return;
 	if (core->run.phase == COPY_STARTING)
-		ms = MIN(ms, core->package->run_ms - core->run.start_spent_ns / MONO_NS_PER_MS);
+		ms = MIN(ms, core->package->run_ms - core->start_spent_ns / MONO_NS_PER_MS);
 	snprintf(until, sizeof until, "%lld",
 		 (long long)mono_add_ms(core->now, MIN(ms / 2, MOST_MS)).ns);
 	setenv("HOLDFAST_WAIT_UNTIL", until, 1);
@@ -315,18 +308,6 @@ static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *c
 							       : KILLED_MS));
 	else if (resource->kind == RESOURCE_FILE_SYSTEM)
 		thaw_package_from(keeper, mono_add_ms(core->now, BUSY_MS));
-}
-
-/* The tools of a start that was killed may go on, as fsck or a helper of mount. They must not run beside those of the next.
- * What a finished start has left is a daemon, as that of FUSE. */
-static int has_orphaned_tools(const struct keeper *keeper, const struct resource *resource,
-			      const struct keep_item *it)
-{
-	struct err ignored;
-
-	return it->call == CALL_START && it->is_midway &&
-	       (resource->kind == RESOURCE_FILE_SYSTEM || resource->kind == RESOURCE_VOLUMES) &&
-	       driver_of(resource)->check(keeper, resource, &ignored);
 }
 
 static enum keep_outcome outcome_of(const struct resource *resource, const struct keep_item *it,
@@ -373,34 +354,42 @@ static int call_prepare(const struct keeper *keeper, const struct keeper_core *c
 	return 0;
 }
 
-/* A byte for each item, which the keeper shares with its calls. So it needs no room in /run, and tells of a call that hangs.
- * The next keeper has its own, so it spares a start that it has not forked. */
-static volatile char *tried;
-static unsigned own_item; /* in a call */
-static mono_t own_until;  /* likewise */
+/* One for each item, in memory that the keeper shares with its calls. */
+static struct call_status *statuses;
 
-static void tried_set(unsigned item, int is_so)
+/* In the process of a call. */
+static struct call_status *own_status;
+static mono_t own_until;
+
+int calls_init(struct err *err)
 {
-	if (!tried)
-		tried = mmap(NULL, KEEP_ITEMS, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
-			     -1, 0);
-	if (tried != MAP_FAILED)
-		tried[item] = (char)is_so;
+	statuses = mmap(nullptr, KEEP_ITEMS * sizeof *statuses, PROT_READ | PROT_WRITE,
+		       MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (statuses == MAP_FAILED)
+		return err_set(err, RC_INTERNAL, "free some memory", "mmap: %s", strerror(errno));
+	return 0;
 }
 
-int call_is_unprepared(unsigned item)
+void call_status_reset(unsigned item)
 {
-	return !tried || tried == MAP_FAILED || !tried[item];
+	statuses[item] = (struct call_status){ .outcome = OUTCOME_VANISHED,
+					      .text = "its process has left no result" };
+}
+
+const struct call_status *call_status(unsigned item)
+{
+	return &statuses[item];
 }
 
 int64_t call_left_ms(void)
 {
-	return mono_left_ms(awake_now(), own_until);
+	return mono_left_ms(clock_now(), own_until);
 }
 
 void call_try_begins(void)
 {
-	tried_set(own_item, 1);
+	if (own_status)
+		own_status->has_tried = true;
 }
 
 /* The fault is the keeper's own, or it has refused a unit before systemd was asked. */
@@ -420,7 +409,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 
 	mounts_thaw(keeper, core, item);
 	if (it->call == CALL_KILL || it->call == CALL_CLEAR ||
-	    (it->call == CALL_STOP && it->is_midway) || has_orphaned_tools(keeper, resource, it))
+	    (it->call == CALL_STOP && it->is_midway))
 		item_clear(keeper, item);
 	if (it->call == CALL_CLEAR)
 		return OUTCOME_DONE;
@@ -444,7 +433,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 		call_try_begins();
 	rc = driver_call(keeper, resource, it, err);
 	if (rc && was_no_try(resource, rc))
-		tried_set(item, 0);
+		own_status->has_tried = false;
 	if (rc == 0 && it->call == CALL_STOP)
 		rc = optional(driver_of(resource)->stop_finish, keeper, resource, err);
 	if (it->call == CALL_STOP && (remains = remains_look(keeper, core, item, rc)))
@@ -459,52 +448,43 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	return outcome_of(resource, it, rc, err);
 }
 
-/* A child holds nothing of the keeper's: lockd and packaged must see when that ends. */
-static pid_t child_fork(int gate)
+/* The child holds none of the keeper's descriptors: lockd and packaged must see the keeper end. */
+static pid_t child_fork(void)
 {
 	const pid_t pid = fork();
-	sigset_t strays;
+	sigset_t blocked;
 
 	if (pid)
 		return pid;
 	setpgid(0, 0);
 	prctl(PR_SET_NAME, "holdfast-call");
-	dup2(gate, KEEPER_ALIVE_FD);
-	closefrom(KEEPER_ALIVE_FD + 1);
-	/* A script may signal its process group. Its result must still be told. */
-	sigemptyset(&strays);
-	sigaddset(&strays, SIGTERM);
-	sigaddset(&strays, SIGINT);
-	sigaddset(&strays, SIGHUP);
-	sigprocmask(SIG_SETMASK, &strays, NULL);
+	closefrom(KEEPER_ALIVE_FD);
+	/* A script may signal its own process group. The child must still report its result. */
+	sigemptyset(&blocked);
+	sigaddset(&blocked, SIGTERM);
+	sigaddset(&blocked, SIGINT);
+	sigaddset(&blocked, SIGHUP);
+	sigprocmask(SIG_SETMASK, &blocked, nullptr);
 	return 0;
 }
 
-pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, unsigned item,
-		int gate)
+pid_t call_spawn(const struct keeper *keeper, const struct keeper_core *core, unsigned item,
+		bool is_saved)
 {
 	const struct keep_item *it = &core->items[item];
-	struct call_result result = { .outcome = OUTCOME_FAILED };
-	struct err err = { 0 };
-	char is_known;
+	const pid_t parent = getpid(), pid = child_fork();
+	enum keep_outcome outcome = OUTCOME_FAILED;
+	struct err err = {};
 
-	tried_set(item, 0);
-	result.pid = child_fork(gate);
-	if (result.pid)
-		return result.pid;
-	own_item = item;
-	result.pid = getpid();
-	result.start = known_of(result.pid).start;
-	/* The next keeper may not know of this call, and still need the result of the one before. */
-	if (read(KEEPER_ALIVE_FD, &is_known, 1) != 1) {
-		result.outcome = OUTCOME_NOT_BEGUN;
-		snprintf(result.text, sizeof result.text, "its keeper has ended before it began");
-		keeper_record_put(keeper->package->name, keeper_numbered("not-begun", item),
-				  fields_pack(call_result_fields, &result));
-		_exit(CALL_EXIT + OUTCOME_NOT_BEGUN);
-	}
-	close(KEEPER_ALIVE_FD);
-	if (!is_known &&
+	if (pid)
+		return pid;
+	/* A call ends with its keeper, and so do the programs that it runs (launch_io.c). */
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (getppid() != parent)
+		_exit(1);
+	own_status = &statuses[item];
+	/* S11: the next keeper would not know that it has to undo these. */
+	if (!is_saved &&
 	    (it->call == CALL_START || it->call == CALL_PROMOTE || it->call == CALL_DETACH)) {
 		err_set(&err, RC_INTERNAL, "make room there", "%s cannot be written",
 			keeper->folder);
@@ -513,16 +493,12 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 
 		own_until = call_until(core, it);
 		own.may_wait = it->call == CALL_STOP && keep_may_drain(core);
-		result.outcome = item ? call_make(&own, core, item, &err)
-				      : package_clear(keeper, core, &err);
+		outcome = item ? call_make(&own, core, item, &err)
+			       : package_clear(keeper, core, &err);
 	}
-	if (result.outcome != OUTCOME_DONE)
-		error_words(&err, result.text, sizeof result.text);
-	result.ended_at = clock_now();
-	if (result.outcome != OUTCOME_DONE || it->call != CALL_CHECK)
-		keeper_record_put(keeper->package->name, keeper_numbered("result", item),
-				  fields_pack(call_result_fields, &result));
-	_exit(CALL_EXIT + (int)result.outcome);
+	error_words(&err, own_status->text, sizeof own_status->text);
+	own_status->outcome = outcome;
+	_exit(0);
 }
 
 void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core)
@@ -534,7 +510,7 @@ void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core)
 		const struct resource *resource = &keeper->package->resources[i - 1];
 
 		if (driver_of(resource)->kill && core->items[i].is_touched &&
-		    !core->items[i].is_refused && child_fork(STDIN_FILENO) == 0) {
+		    !core->items[i].is_refused && child_fork() == 0) {
 			alarm(10);
 			_exit(driver_of(resource)->kill(keeper, resource, &err) != 0);
 		}

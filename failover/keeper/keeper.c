@@ -12,7 +12,6 @@
  *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-call.sh.
  */
 #include "failover/keeper/keeper.h"
-#include "failover/client/awake_io.h"
 #include "failover/client/copy_text_io.h"
 
 #include <errno.h>
@@ -247,7 +246,7 @@ static pid_t sweeper_fork(const char *group, const int ends[2])
 	signal(SIGTERM, SIG_IGN);
 	close(ends[1]);
 	(void)!read(ends[0], &byte, 1);
-	program_await_end(group, 1, awake_after(KILLED_MS));
+	program_await_end(group, 1, mono_add_ms(clock_now(), KILLED_MS));
 	group_remove(group);
 	_exit(0);
 }
@@ -273,7 +272,7 @@ static int in_group(int (*work)(void))
 	status = work();
 	close(ends[1]);
 	waitpid(sweeper, NULL, 0);
-	if (!program_await_end(group, 1, awake_after(KILLED_MS))) {
+	if (!program_await_end(group, 1, mono_add_ms(clock_now(), KILLED_MS))) {
 		fputs("a script or an agent has left a process that SIGKILL does not end\n",
 		      stderr);
 		status = 1;

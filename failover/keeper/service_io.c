@@ -4,13 +4,12 @@
  */
 #include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "failover/client/awake_io.h"
 #include "failover/keeper/command_io.h"
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/service_io.h"
 #include "host/clock.h"
 
 enum { WORDS_MAX = 64, READY_FIRST_MS = 10, READY_MAX_MS = 1000, READY_TELL_MS = 2000 };
@@ -76,13 +75,37 @@ static int service_validate(const struct keeper *keeper, const struct resource *
 	return 0;
 }
 
+static const struct field state_fields[] = {
+	FIELD_AS("pid", struct service_state, process.pid),
+	FIELD_AS("start", struct service_state, process.start),
+	FIELD(struct service_state, got_sigterm),
+	FIELD(struct service_state, got_sigkill),
+	{},
+};
+
+int service_state_read(const struct package *package, unsigned item, struct service_state *state)
+{
+	return keeper_record_read(package->name, keeper_numbered("state", item), state_fields,
+				  state);
+}
+
+static void state_write(const struct keeper *keeper, unsigned item,
+			const struct service_state *state)
+{
+	if (keeper_record_put(keeper->package->name, keeper_numbered("state", item),
+			      fields_pack(state_fields, state)))
+		keeper_say("%s: %s; a repeated stop would signal again", keeper->folder,
+			   strerror(errno));
+}
+
 int service_open(const struct keeper *keeper, unsigned item, struct known *process)
 {
+	struct service_state state;
 	int fd;
 
-	if (keeper_record_read(keeper->package->name, keeper_numbered("process", item),
-			       known_fields, process) == RC_INTERNAL)
+	if (service_state_read(keeper->package, item, &state) == RC_INTERNAL)
 		return CHECK_UNREACHED;
+	*process = state.process;
 	errno = 0;
 	fd = known_open(process);
 	return fd < 0 && (errno == ENOMEM || errno == EMFILE || errno == ENFILE) ? CHECK_UNREACHED
@@ -141,23 +164,7 @@ static int ready_await(const struct keeper *keeper, const struct resource *resou
 	}
 }
 
-static int is_taken_up; /* this call goes on with the processes of one that was killed */
-
-/* S11: a start that is made again must not run beside the workers of a main process that has died. */
-static int service_start_begin(const struct keeper *keeper, const struct resource *resource,
-			       struct err *err)
-{
-	char group[GROUP_NAME_BYTES];
-
-	is_taken_up = service_check(keeper, resource, err) != RC_STATE;
-	if (is_taken_up)
-		return 0;
-	group_derive(keeper->group, item_of(keeper, resource), 1, group);
-	program_await_end(group, 1, MONO_NEVER);
-	group_remove(group);
-	return 0;
-}
-
+/* The service is down: the keeper stops it between any two starts. */
 static int service_start(const struct keeper *keeper, const struct resource *resource,
 			 struct err *err)
 {
@@ -166,57 +173,52 @@ static int service_start(const struct keeper *keeper, const struct resource *res
 	struct keeper_wish wish;
 
 	environment_set("SG_SERVICE", "%s", resource->name);
-	if (service_check(keeper, resource, err)) {
-		/* S1: a former start may have left its process. */
-		if (err->rc == CHECK_UNREACHED ||
-		    keeper_record_read(keeper->package->name, keeper_numbered("wish", item),
-				       keeper_wish_fields, &wish) == RC_INTERNAL)
-			return err_set(err, RC_STATE, "check memory and the limit of open files",
-				       "its records in %s cannot be read", keeper->folder);
-		if (is_taken_up)
-			return RC_STATE;
-		if (!*wish.command && !resource->service.command)
-			return err_set(err, RC_UNSUPPORTED, "give one to cmrunserv",
-				       "it has no command");
-		if (container_check(wish.command, err))
-			return RC_UNSUPPORTED;
-		command_read(&line, *wish.command ? wish.command : resource->service.command,
-			     resource->service.user);
-		line.launch.package = keeper->package->name;
-		line.launch.record = keeper_numbered("process", item);
-		if (launch_start(&line.launch, err) < 0)
-			return err->rc;
-	}
+	if (keeper_record_read(keeper->package->name, keeper_numbered("wish", item),
+			       keeper_wish_fields, &wish) == RC_INTERNAL)
+		return err_set(err, RC_STATE, "check memory and the limit of open files",
+			       "its records in %s cannot be read", keeper->folder);
+	if (!*wish.command && !resource->service.command)
+		return err_set(err, RC_UNSUPPORTED, "give one to cmrunserv", "it has no command");
+	if (container_check(wish.command, err))
+		return RC_UNSUPPORTED;
+	command_read(&line, *wish.command ? wish.command : resource->service.command,
+		     resource->service.user);
+	line.launch.package = keeper->package->name;
+	line.launch.record = keeper_numbered("state", item);
+	if (launch_start(&line.launch, err) < 0)
+		return err->rc;
 	return resource->service.ready ? ready_await(keeper, resource, err) : 0;
 }
 
-/* The caller kills what is left. The children of a dead main process get their time too, for they may have the data.
- * A stop that is made again sends no second signal. */
+/* All processes of the service get SIGTERM and their time, also if the main process is dead. The
+ * caller kills those that are left. A repeated stop sends no second SIGTERM, which many programs
+ * take as the order to give up their data. */
 static int service_stop(const struct keeper *keeper, const struct resource *resource, struct err *)
 {
 	const unsigned item = item_of(keeper, resource);
-	char group[GROUP_NAME_BYTES], path[PATH_MAX];
-	struct stat record = { .st_mode = S_IRUSR };
+	char group[GROUP_NAME_BYTES];
+	struct service_state state;
 
-	stat(keeper_path(path, keeper->package->name, keeper_numbered("process", item)), &record);
-	group_derive(keeper->group, item, 1, group);
-	if (!(record.st_mode & PROCESS_GOT_TERM))
+	service_state_read(keeper->package, item, &state);
+	group_derive(keeper->group, item, true, group);
+	if (!state.got_sigterm) {
 		group_signal(group, SIGTERM);
-	if (chmod(path, record.st_mode | PROCESS_GOT_TERM) && errno != ENOENT)
-		keeper_say("%s: %s; a repeated stop would signal again", path, strerror(errno));
+		state.got_sigterm = true;
+		state_write(keeper, item, &state);
+	}
 	group_signal(group, SIGCONT);
-	if (program_await_end(group, 0, awake_after(resource->halt_ms)))
+	if (program_await_end(group, false, mono_add_ms(clock_now(), resource->halt_ms)))
 		return 0;
 	keeper_say("service %s: still there %u ms after SIGTERM, so it is killed", resource->name,
 		   resource->halt_ms);
-	chmod(path, record.st_mode | PROCESS_GOT_TERM | PROCESS_GOT_KILL);
+	state.got_sigkill = true;
+	state_write(keeper, item, &state);
 	return 0;
 }
 
 const struct resource_driver service_driver = {
 	.needs = program_needs,
 	.validate = service_validate,
-	.start_begin = service_start_begin,
 	.start = service_start,
 	.check = service_check,
 	.stop = service_stop,

@@ -96,17 +96,18 @@ teardown_file() { box_down; }
 	await 'running*'
 }
 
-@test "S11: a start that is made again ends the workers of its dead first try" {
-	script main "(flock -n 9 || touch twice; echo worker >>trace; exec sleep 1003) 9>lock &" 'exec sleep 1004'
-	start 'service_name s' "service_cmd $T/main" "service_ready_cmd \"test -e $T/go\""
-	eventually trace_is main,worker
+@test "S11: a start that ends with its keeper has failed, and all that it has begun is stopped" {
+	script slow '[ $1 = start ] || exit 0' 'setsid sleep 1003 &' 'exec sleep 1004'
+	start "external_script $T/slow" "${SLEEPER[@]}"
+	eventually pid_of 'sleep 1003'
+	eventually pid_of 'sleep 1004'
 	keeper_kill
-	inside pkill -KILL -x holdfast-call
-	inside kill -KILL "$(eventually pid_of 'sleep 1004')"
 	eventually is_gone 'sleep 1004'
 	ask adopt running
-	eventually trace_is main,worker,main,worker
-	[ ! -e "$T/twice" ]
+	await 'halted start here none ended*the keeper was killed*'
+	is_gone 'sleep 1003'
+	trace_is 'slow start,slow stop'
+	inside jq -e .is_spared==1 "/run/holdfast/packages/$P/report"
 }
 
 @test "a service that ends before it is ready has failed to start here" {
@@ -147,101 +148,21 @@ teardown_file() { box_down; }
 	halt 'service none'
 }
 
-# In a folder for packages that the test has mounted. The second takes the reserve too.
-inodes_take() { run ! inside sh -ec 'mkdir /run/few/.fill; for i in $(seq 300); do : >/run/few/.fill/$i; done'; }
-inodes_end() { inside sh -c 'rm /run/few/*/reserve.*' && inodes_take; }
-
-few_inodes() {
-	export HOLDFAST_PACKAGES_DIR=/run/few
-	inside mount --mkdir -t tmpfs -o size=4m,nr_inodes=200,mode=755 few /run/few
-}
-
-@test "with no free inode in /run a dead service is reported, and its package stops" {
-	few_inodes
-	start 'service_name s' 'service_cmd "exec sleep 1055"'
-	await 'running*'
-	inodes_take
-	inside kill -KILL "$(eventually pid_of 'sleep 1055')"
-	await 'failing service*'
-	halt 'service none'
-}
-
-@test "and a mount still gets its mark" {
-	few_inodes
-	script gate '[ "$1" != start ] || { set -- gate; '"$UNTIL_TOLD"'; }'
-	start "external_pre_script $T/gate" 'fs_name one' 'fs_type tmpfs' "fs_directory /run/$P.one"
-	eventually trace_is 'gate start'
-	inodes_take
-	touch "$T/gate.go"
-	await 'running*'
-	halt
-}
-
-@test "without inodes in /run the exit status of a script still counts" {
-	few_inodes
-	script bad '[ "$1" != start ] || { set -- bad; '"$UNTIL_TOLD"'; exit 1; }'
-	start "external_script $T/bad"
-	eventually trace_is 'bad start'
-	inodes_end
-	touch "$T/bad.go"
-	eventually logged 'start has failed'
-	inside rm -r /run/few/.fill
-	await 'halted start none*'
-	trace_is 'bad start'
-}
-
-@test "S11: and a stop that has failed meanwhile counts for the next keeper" {
-	few_inodes
-	script once '[ "$1" != stop ] || ! mkdir stopped'
-	script slow 'f() { set -- slow; '"$UNTIL_TOLD"'; exit; }; trap f TERM; : >ready; sleep 1000 & wait'
-	start "external_script $T/once" 'service_name s' "service_cmd \"exec $T/slow\""
-	eventually test -e "$T/ready"
-	await 'running*'
-	ask tell halted
-	await 'halting*'
-	inodes_end
-	touch "$T/slow.go"
-	eventually logged 'stop has failed'
-	keeper_kill
-	inside rm -r /run/few/.fill
-	ask adopt halted
-	await 'halted none halt*'
-	inside jq -e .has_leftovers==1 "$HOLDFAST_PACKAGES_DIR/$P/report"
-}
-
-@test "a stop that is killed with its keeper gets its time again" {
-	script slow 'f() { set -- slow; '"$UNTIL_TOLD"'; exit; }; trap f TERM; : >ready; sleep 1000 & wait'
-	start 'halt_script_timeout 5' 'service_name s' "service_cmd \"exec $T/slow\""
-	eventually test -e "$T/ready"
-	await 'running*'
-	ask tell halted
-	await 'halting*'
-	local until=$((SECONDS + 6))
-	keeper_kill
-	inside pkill -KILL -x holdfast-call
-	touch "$T/slow.go"
-	is_late() { ((SECONDS > until)); }
-	eventually is_late
-	ask adopt halted
-	await 'halted none none*'
-}
-
-@test "when /run is full, a dead service is still reported, and the package halts" {
+@test "while its directory is full, a keeper still stops its package, and reports that later" {
 	export HOLDFAST_PACKAGES_DIR=/run/small
 	inside mount --mkdir -t tmpfs -o size=512k,mode=755 small /run/small
-	start "${SLEEPER[@]}"
+	script slow '[ $1 = stop ] || exit 0' "$UNTIL_TOLD"
+	start "${SLEEPER[@]}" "external_script $T/slow" "external_pre_script $T/slow"
 	await 'running*'
+	ask tell halted
+	eventually trace_is 'slow start,slow start,slow stop'
 	run ! inside dd if=/dev/zero of=/run/small/.fill bs=4k count=200
-	inside kill "$(eventually pid_of '/bin/sleep 1001')"
-	await 'failing service*'
-	halt 'service none'
-}
-
-@test "when /run is nearly full, a start is refused" {
-	export HOLDFAST_PACKAGES_DIR=/run/tiny
-	inside mount --mkdir -t tmpfs -o size=16k,mode=755 tiny /run/tiny
-	run ! start "${SLEEPER[@]}"
-	[[ $output == *"No space left"* ]]
+	touch "$T/stop.go"
+	eventually logged 'is halted'
+	trace_is 'slow start,slow start,slow stop,slow stop'
+	[[ $(ask read) == halting* ]]
+	inside rm /run/small/.fill
+	await 'halted none none ended*'
 }
 
 @test "nothing starts that the next keeper would not know of" {
@@ -306,14 +227,9 @@ few_inodes() {
 	await 'running none none alive up/0 '
 }
 
-@test "keepers are killed in mid-start, later, and in mid-stop: nothing is repeated or stopped" {
-	script slow "$UNTIL_TOLD"
+@test "a running service survives its keeper, and the next keeper repeats an interrupted stop" {
+	script slow '[ $1 = stop ] || exit 0' "$UNTIL_TOLD"
 	start "external_script $T/slow" "${SLEEPER[@]}"
-	eventually trace_is 'slow start'
-	keeper_kill
-	ask adopt running
-	eventually logged 'takes up'
-	touch "$T/start.go"
 	await 'running*'
 	pid=$(eventually pid_of '/bin/sleep 1001')
 	keeper_kill
@@ -326,13 +242,11 @@ few_inodes() {
 	await 'failing service*'
 	ask tell halted
 	eventually trace_is 'slow start,slow stop'
-	call=$(call_pid)
 	keeper_kill
-	touch "$T/stop.go"
-	eventually call_has_ended "$call"
 	ask adopt halted
+	eventually trace_is 'slow start,slow stop,slow stop'
+	touch "$T/stop.go"
 	await 'halted service none ended*'
-	trace_is 'slow start,slow stop'
 }
 
 @test "S11: the next keeper remembers that a script has left something" {
@@ -342,10 +256,8 @@ few_inodes() {
 	await 'running*'
 	ask tell halted
 	eventually trace_is 'slow start,bad start,bad stop,slow stop'
-	call=$(call_pid)
 	keeper_kill
 	touch "$T/stop.go"
-	eventually call_has_ended "$call"
 	ask adopt halted
 	await 'halted none halt ended*'
 	inside grep -q '"has_leftovers":1' "/run/holdfast/packages/$P/report"
@@ -386,50 +298,15 @@ few_inodes() {
 	await 'halted none halt ended*'
 }
 
-@test "checks that end with their keepers add up to no failure" {
-	script slow '[ "$1" != monitor ] || while [ -e hold ]; do touch held; sleep 0.05; done' \
-		'case $1 in start) touch up ;; stop) rm up ;; *) [ -e up ] || exit 7 ;; esac'
-	inside install -Dt /run/ocf/resource.d/test "$T/slow"
-	export OCF_ROOT=/run/ocf
-	start 'agent_name x' 'agent_type ocf:test:slow' 'agent_monitor_interval 0.1' 'agent_monitor_timeout 600'
-	await 'running*'
-	for _ in 1 2 3 4; do
-		touch "$T/hold"
-		eventually test -e "$T/held"
-		call=$(call_pid)
-		keeper_kill
-		rm "$T/hold"
-		eventually call_has_ended "$call"
-		mv "$T/held" "$T/hold"
-		ask adopt running
-	done
-	eventually test -e "$T/held"
-	rm "$T/hold"
-	halt
-}
-
 @test "another process with the number of a service does not pass for it" {
 	start "${SLEEPER[@]}"
 	await 'running*'
 	keeper_kill
-	inside sed -i -E 's/"start": ?[0-9]+/"start":1/' "/run/holdfast/packages/$P/process.1"
+	inside sed -i -E 's/"start": ?[0-9]+/"start":1/' "/run/holdfast/packages/$P/state.1"
 	ask adopt running
 	await 'failing service*'
 	ask tell halted
 	await 'halted*'
-}
-
-@test "S1: a killed stop does not take the result of an earlier call with its process number" {
-	script slow '[ "$1" = start ] || [ -e again ] || { : >again; exec sleep 900; }'
-	start "external_script $T/slow"
-	await 'running*'
-	ask tell halted
-	eventually test -e "$T/again"
-	pid=$(inside pgrep -nx holdfast-call)
-	inside sed -i -E "s/\"pid\": ?[0-9]+/\"pid\":$pid/; s/\"start\": ?[0-9]+/\"start\":1/" "/run/holdfast/packages/$P/result.1"
-	inside kill -KILL "$pid"
-	await 'halted * ended*'
-	logged 'has left no result'
 }
 
 @test "S5: cmmodnet adds no address for a package before those of the lost node have expired" {
@@ -452,11 +329,11 @@ few_inodes() {
 	start "${SLEEPER[@]}"
 	await 'running*'
 	keeper_kill
-	inside sh -c 'mv $0 $0.away && mkdir $0' "/run/holdfast/packages/$P/process.1"
+	inside sh -c 'mv $0 $0.away && mkdir $0' "/run/holdfast/packages/$P/state.1"
 	ask adopt running
 	eventually logged 'cannot tell yet'
 	await 'running none none alive*'
-	inside sh -c 'rmdir $0 && mv $0.away $0' "/run/holdfast/packages/$P/process.1"
+	inside sh -c 'rmdir $0 && mv $0.away $0' "/run/holdfast/packages/$P/state.1"
 }
 
 @test "a keeper that cannot begin costs no node" {

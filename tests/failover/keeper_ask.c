@@ -3,7 +3,7 @@
  *
  * keeper_ask.c - plays packaged for keeper.bash.
  *
- *	keeper_ask start|adopt|tell NAME STATE [proven=N|stop_ms=N|maintained=1|by_hand=1|lock_sum=N|resets=N]...	`start` reads stdin
+ *	keeper_ask start|adopt|tell NAME STATE [proven=N|stop_ms=N|maintained=1|by_hand=1|resets=N]...	`start` reads stdin
  *	keeper_ask read|kill NAME
  *	keeper_ask await NAME PATTERN	until what `read` prints matches
  */
@@ -66,9 +66,8 @@ static int order_give(const char *verb, char **words, struct err *err)
 				      .epoch = 42,
 				      .stop_by = stop_ms ? mono_add_ms(clock_now(), stop_ms)
 							 : MONO_NEVER,
-				      .is_maintained = (int)given(words, "maintained=", 0),
-				      .is_by_hand = (int)given(words, "by_hand=", 0),
-				      .lock_sum = (uint32_t)given(words, "lock_sum=", 0),
+				      .is_maintained = given(words, "maintained=", 0),
+				      .is_by_hand = given(words, "by_hand=", 0),
 				      .resets = given(words, "resets=", 0) };
 
 	while (strcmp(copy_state_word(order.wanted), words[0]) != 0)

@@ -17,8 +17,10 @@
 #include <cmocka.h>
 
 #include "failover/client/added_io.h"
-#include "failover/keeper/keeper.h"
+#include "failover/keeper/call_io.h"
+#include "failover/keeper/dependants_io.h"
 #include "failover/keeper/storage.h"
+#include "failover/keeper/thaw_io.h"
 #include "host/confine.h"
 
 #define AGENT(type) "agent_name x\nagent_type ocf:heartbeat:" type "\nagent_parameter "
@@ -102,11 +104,6 @@ unsigned program_needs(const struct keeper *, const struct resource *)
 	return 0;
 }
 
-uint32_t keep_drain_ms(const struct keeper_core *, unsigned)
-{
-	return 0;
-}
-
 void environment_set(const char *, const char *, ...)
 {
 }
@@ -131,23 +128,23 @@ int storage_refresh(const struct keeper *, struct err *)
 	return 0;
 }
 
-void storage_thaw(const struct keeper *, const struct resource *)
+void thaw_resource(const struct keeper *, const struct resource *)
 {
 }
 
-void storage_thaw_from(const struct keeper *, int, mono_t)
+void thaw_package_from(const struct keeper *, mono_t)
 {
+}
+
+int dependants_end(const struct keeper *, struct err *)
+{
+	return 0;
 }
 
 const char *error_words(const struct err *, char *text, size_t size)
 {
 	memset(text, 0, size);
 	return text;
-}
-
-struct known known_of(pid_t pid)
-{
-	return (struct known){ .pid = pid };
 }
 
 void keeper_say(const char *, ...)
@@ -227,18 +224,13 @@ static void begin(const char *lines)
 	memset(seen, 0, sizeof *seen);
 }
 
-/* `is_known`: the keeper could write down that it makes this call. */
-static int outcome_of(unsigned item, enum keep_call call, char is_known)
+/* `is_saved`: the keeper could write down that it makes this call. */
+static int outcome_of(unsigned item, enum keep_call call, bool is_saved)
 {
-	int gate[2], status;
-
-	assert_int_equal(pipe(gate), 0);
-	assert_int_equal(write(gate[1], &is_known, 1), 1);
 	core.items[item].call = call;
-	assert_true(waitpid(call_fork(&keeper, &core, item, gate[0]), &status, 0) > 0);
-	close(gate[0]);
-	close(gate[1]);
-	return WEXITSTATUS(status) - CALL_EXIT;
+	call_status_reset(item);
+	assert_true(waitpid(call_spawn(&keeper, &core, item, is_saved), nullptr, 0) > 0);
+	return (int)call_status(item)->outcome;
 }
 
 static int has_io_uring(const char *lines)
@@ -331,7 +323,8 @@ int main(void)
 	};
 
 	seen = mmap(NULL, sizeof *seen, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (seen == MAP_FAILED || setenv("HOLDFAST_PACKAGES_DIR", "/dev/null", 1))
+	if (seen == MAP_FAILED || calls_init(&(struct err){}) ||
+	    setenv("HOLDFAST_PACKAGES_DIR", "/dev/null", 1))
 		return 1;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,10 +2,21 @@
  *
  * test_keeper_core.c - what a keeper decides about a package that is to run, as stories.
  *
- * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: sim failover
+ * LINK: failover/keeper/keeper_core.c failover/keeper/keeper_core_call.c
+ * LINK: failover/keeper/keeper_core_start.c failover/keeper/keeper_core_run.c
+ * LINK: failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: failover/keeper/keeper_core_status.c failover/keeper/keeper_traits_wire.c
  * LINK: tests/failover/keeper_core/story.c
  */
 #include "tests/failover/keeper_core/story.h"
+
+static void detached(void)
+{
+	THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
+	THEN(DONE(1), "unlock");
+	THEN(LOCK(LOCK_NONE), "[detached]");
+}
 
 static void a_wish_waits_for_proof(void **)
 {
@@ -216,10 +227,8 @@ static void what_an_attach_finds_does_not_fail_fast(void **)
 {
 	for (int is_agent = 0; is_agent < 2; is_agent++) {
 		running(is_agent ? AGENT "agent_fail_fast_enabled yes\n" : ADDRESS, 0);
-		order.is_by_hand = 1;
-		tell(COPY_RUNNING, PROVEN_ALL);
-		order.is_by_hand = 0;
-		THEN(tell(COPY_RUNNING, PROVEN_ALL), "lock [detached]");
+		detached();
+		THEN(tell(COPY_RUNNING, PROVEN_ALL), "lock");
 		THEN(LOCK(LOCK_HELD), "attach1");
 		THEN(FAILS(1), "[failing]");
 		assert_false(core.run.fails_fast);
@@ -274,19 +283,13 @@ static void restarts_count_in_a_window(void **)
 	THEN(DIES(1), "[failing]");
 }
 
-static void what_is_given_back_is_unleased_until_it_is_attached(void **)
+static void what_was_started_by_hand_is_unleased(void **)
 {
 	running(ADDRESS, 1);
 	assert_false(keep_is_unleased(&core));
 	order.is_by_hand = 1;
 	tell(COPY_RUNNING, PROVEN_ALL);
 	assert_true(keep_is_unleased(&core));
-	order.is_by_hand = 0;
-	THEN(tell(COPY_RUNNING, PROVEN_ALL), "lock [detached]");
-	THEN(LOCK(LOCK_HELD), "attach1");
-	assert_true(keep_is_unleased(&core));
-	THEN(DONE(1), "[running]");
-	assert_false(keep_is_unleased(&core));
 }
 
 static void an_address_is_detached_until_its_attach_succeeds(void **)
@@ -327,18 +330,6 @@ static void a_detach_that_failed_is_undone_too(void **)
 	THEN(ends(1, OUTCOME_VANISHED), "attach1");
 }
 
-static void a_check_is_no_attach(void **)
-{
-	running(ADDRESS, 1);
-	order.is_by_hand = 1;
-	tell(COPY_RUNNING, PROVEN_ALL);
-	THEN(after(10000), "check1");
-	order.is_by_hand = 0;
-	THEN(tell(COPY_RUNNING, PROVEN_ALL), "lock [detached]");
-	THEN(DONE(1), "");
-	THEN(LOCK(LOCK_HELD), "attach1");
-}
-
 static void a_promotion_waits_for_its_proof(void **)
 {
 	running("package_type promotable\n" AGENT, 0);
@@ -357,9 +348,7 @@ static void a_role_outlasts_a_detach_or_the_copy_fails(void **)
 {
 	for (int has_changed = 0; has_changed < 2; has_changed++) {
 		promoted();
-		THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
-		THEN(DONE(1), "unlock");
-		THEN(LOCK(LOCK_NONE), "[detached]");
+		detached();
 		THEN(tell(COPY_PROMOTED, PROVEN_ALL), "lock");
 		THEN(LOCK(LOCK_HELD), "attach1");
 		if (has_changed)
@@ -565,10 +554,41 @@ static void no_role_changes_while_an_earlier_agent_restarts(void **)
 	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "[promoting]");
 }
 
+static void a_restarted_keeper_checks_everything_and_stops_nothing(void **)
+{
+	running(DISK AGENT SERVICE, 1);
+	/* Checks that end with their keepers add up to no failure. */
+	for (int i = 0; i < 5; i++) {
+		THEN(keeper_restart(), "lock");
+		THEN(LOCK(LOCK_HELD), "check1 check2 check3");
+	}
+	assert_int_equal(keep_state(&core), COPY_RUNNING);
+}
+
+static void a_restarted_keeper_counts_a_start_or_a_promotion_as_failed(void **)
+{
+	static const char *const rows[] = { DISK,   ADDRESS, SCRIPT, AGENT, "systemd_unit u\n",
+					    SERVICE };
+
+	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+		begin(rows[i], 0, PROVEN_ALL);
+		THEN(LOCK(LOCK_HELD), "start1");
+		THEN(keeper_restart(), "lock [halting]");
+		THEN(LOCK(LOCK_HELD), "stop1");
+		assert_int_equal(core.run.failure, i == 1 ? FAILURE_ADDRESS : FAILURE_START_HERE);
+		assert_int_equal(core.items[1].is_midway, i < 4);
+	}
+	running("package_type promotable\n" AGENT, 0);
+	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "promote1 [promoting]");
+	THEN(keeper_restart(), "lock [failing]");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_wish_waits_for_proof),
+		cmocka_unit_test(a_restarted_keeper_checks_everything_and_stops_nothing),
+		cmocka_unit_test(a_restarted_keeper_counts_a_start_or_a_promotion_as_failed),
 		cmocka_unit_test(on_a_disk_that_cannot_reserve_all_waits_for_the_lost_node),
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
 		cmocka_unit_test(
@@ -587,10 +607,9 @@ int main(void)
 		cmocka_unit_test(some_wait_for_the_address),
 		cmocka_unit_test(an_address_never_fails_fast),
 		cmocka_unit_test(restarts_count_in_a_window),
-		cmocka_unit_test(what_is_given_back_is_unleased_until_it_is_attached),
+		cmocka_unit_test(what_was_started_by_hand_is_unleased),
 		cmocka_unit_test(an_address_is_detached_until_its_attach_succeeds),
 		cmocka_unit_test(a_detach_that_failed_is_undone_too),
-		cmocka_unit_test(a_check_is_no_attach),
 		cmocka_unit_test(a_promotion_waits_for_its_proof),
 		cmocka_unit_test(a_role_outlasts_a_detach_or_the_copy_fails),
 		cmocka_unit_test(what_is_cut_short_is_killed_before_its_stop),

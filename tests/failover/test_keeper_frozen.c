@@ -2,7 +2,11 @@
  *
  * test_keeper_frozen.c - a keeper's core on a node without quorum, under NO_QUORUM_POLICY freeze.
  *
- * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: sim failover
+ * LINK: failover/keeper/keeper_core.c failover/keeper/keeper_core_call.c
+ * LINK: failover/keeper/keeper_core_start.c failover/keeper/keeper_core_run.c
+ * LINK: failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: failover/keeper/keeper_core_status.c failover/keeper/keeper_traits_wire.c
  * LINK: tests/failover/keeper_core/story.c
  */
 #include "tests/failover/keeper_core/story.h"

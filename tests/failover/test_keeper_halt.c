@@ -2,7 +2,11 @@
  *
  * test_keeper_halt.c - what a keeper decides about a package that is to halt, as stories.
  *
- * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: sim failover
+ * LINK: failover/keeper/keeper_core.c failover/keeper/keeper_core_call.c
+ * LINK: failover/keeper/keeper_core_start.c failover/keeper/keeper_core_run.c
+ * LINK: failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: failover/keeper/keeper_core_status.c failover/keeper/keeper_traits_wire.c
  * LINK: tests/failover/keeper_core/story.c
  */
 #include "tests/failover/keeper_core/story.h"
@@ -48,14 +52,6 @@ static void each_stop_has_its_drain_until_the_lease_ends(void **)
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "cancel1");
 	THEN(FAILS(1), "stop1");
 	assert_false(core.run.halt_failure);
-}
-
-static void nothing_drains_while_lockd_ends_the_lock(void **)
-{
-	running(AGENT, 0);
-	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
-	step((struct keep_event){ .kind = KEEP_LOCK, .lock = LOCK_HELD, .is_doomed = 1 });
-	THEN(ends(1, OUTCOME_LINGERS), "kill1");
 }
 
 /* S10: its machine may have dirty pages. */
@@ -187,9 +183,9 @@ static void the_ladder_of_a_stop(void **)
 	tell(COPY_HALTED, PROVEN_ALL);
 	while (core.items[3].call)
 		FAILS(3);
-	THEN(DONE(2), "stop1");
-	THEN(DONE(1), "kill3");
-	DONE(3);
+	THEN(DONE(2), "kill3");
+	THEN(DONE(3), "stop1");
+	DONE(1);
 	THEN(DONE(0), "release");
 	/* A release by hand has left the key on the disks. */
 	running(DISK, 1);
@@ -356,21 +352,32 @@ static void a_script_that_has_not_cleared_up_may_have_left_something(void **)
 	assert_int_equal(core.run.halt_failure, FAILURE_HALT);
 }
 
-static void a_start_that_has_vanished_is_stopped(void **)
+static void a_start_whose_process_is_killed_has_failed(void **)
 {
-	for (int is_agent = 0; is_agent < 2; is_agent++) {
-		begin(is_agent ? AGENT : SCRIPT, 0, PROVEN_ALL);
+	static const char *const rows[] = { DISK, SCRIPT, AGENT, SERVICE };
+
+	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+		begin(rows[i], 0, PROVEN_ALL);
 		THEN(LOCK(LOCK_HELD), "start1");
-		THEN(ends(1, OUTCOME_NOT_BEGUN), "start1");
 		THEN(ends(1, OUTCOME_VANISHED), "stop1 [halting]");
 		assert_int_equal(core.run.failure, FAILURE_START_HERE);
 	}
-	running("package_type promotable\n" AGENT, 0);
-	tell(COPY_PROMOTED, PROVEN_ALL);
-	THEN(ends(1, OUTCOME_VANISHED), "[failing]");
-	begin(SERVICE, 0, PROVEN_ALL);
-	THEN(LOCK(LOCK_HELD), "start1");
-	THEN(ends(1, OUTCOME_VANISHED), "start1");
+}
+
+static void a_restarted_keeper_repeats_a_stop_three_times_with_all_its_time(void **)
+{
+	running("halt_script_timeout 10\n" SCRIPT, 0);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
+	for (int i = 0; i < 3; i++) {
+		THEN(after(9000), "");
+		THEN(keeper_restart(), "lock");
+		THEN(LOCK(LOCK_PENDING), "stop1");
+		assert_int_equal(core.run.halt_failure, FAILURE_NONE);
+	}
+	/* The stop itself may be what kills the keeper. */
+	THEN(keeper_restart(), "lock");
+	THEN(LOCK(LOCK_PENDING), "clear1");
+	assert_true(core.run.has_leftovers);
 }
 
 int main(void)
@@ -378,7 +385,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_start_of_a_guest_finishes_or_leaves_something),
 		cmocka_unit_test(each_stop_has_its_drain_until_the_lease_ends),
-		cmocka_unit_test(nothing_drains_while_lockd_ends_the_lock),
 		cmocka_unit_test(an_ejection_is_remembered),
 		cmocka_unit_test(the_drain_of_a_script_without_a_timeout_ends_too),
 		cmocka_unit_test(an_agent_that_has_lost_its_mount_in_maintenance_does_not_block),
@@ -396,7 +402,8 @@ int main(void)
 		cmocka_unit_test(a_stuck_agent_is_tried_again_when_its_server_has_stopped),
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
-		cmocka_unit_test(a_start_that_has_vanished_is_stopped),
+		cmocka_unit_test(a_start_whose_process_is_killed_has_failed),
+		cmocka_unit_test(a_restarted_keeper_repeats_a_stop_three_times_with_all_its_time),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

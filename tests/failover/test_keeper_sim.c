@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: sim failover
+ * LINK: failover/keeper/keeper_core.c failover/keeper/keeper_core_call.c
+ * LINK: failover/keeper/keeper_core_start.c failover/keeper/keeper_core_run.c
+ * LINK: failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: failover/keeper/keeper_core_status.c failover/keeper/keeper_traits_wire.c
  * LINK: tests/failover/keeper_core/story.c
  *
  * test_keeper_sim.c - a keeper's core through random events, under its safety rules.
@@ -24,6 +28,8 @@ static void actions_judge(void)
 			continue;
 		if (!is_held || core.needs[i] & ~order.proven)
 			sim_violated(&sim, "item %u starts without its proof", i);
+		if (is_there[i])
+			sim_violated(&sim, "item %u starts twice without a stop", i);
 		is_there[i] = 1;
 	}
 	for (unsigned i = 1; i <= core.count; i++)
@@ -53,18 +59,6 @@ static const char *world_go(int is_kind)
 	return LOCK(is_held ? LOCK_HELD : LOCK_NONE);
 }
 
-static const char *keeper_replace(void)
-{
-	static struct keeper_core former;
-
-	former = core;
-	core_make(former.is_guarded);
-	core.run = former.run;
-	memcpy(core.items, former.items, sizeof core.items);
-	is_held = 0;
-	return tell(order.wanted, order.proven);
-}
-
 static const char *fault_play(void)
 {
 	static const enum copy_state wishes[] = { COPY_RUNNING, COPY_RUNNING, COPY_RUNNING,
@@ -72,7 +66,8 @@ static const char *fault_play(void)
 
 	switch (between(0, 60)) {
 	case 0:
-		return keeper_replace();
+		is_held = 0;
+		return keeper_restart();
 	case 1:
 		return DIES(core.count);
 	case 2:

@@ -2,7 +2,11 @@
  *
  * test_keeper_time.c - which time a keeper counts against the timeouts of its package, as stories.
  *
- * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: sim failover
+ * LINK: failover/keeper/keeper_core.c failover/keeper/keeper_core_call.c
+ * LINK: failover/keeper/keeper_core_start.c failover/keeper/keeper_core_run.c
+ * LINK: failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: failover/keeper/keeper_core_status.c failover/keeper/keeper_traits_wire.c
  * LINK: tests/failover/keeper_core/story.c
  */
 #include "tests/failover/keeper_core/story.h"
@@ -25,64 +29,14 @@ static void what_is_ahead_of_its_address_neither_times_out_nor_fails(void **)
 	}
 }
 
-static void a_halt_gets_no_more_time_back_than_it_had(void **)
-{
-	running("halt_script_timeout 5\n" DISK SERVICE, 0);
-	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop2 [halting]");
-	THEN(after(4000), "");
-	THEN(step((struct keep_event){ .kind = KEEP_DONE, .item = 2, .unseen_ms = 60000 }),
-	     "stop1");
-	assert_int_equal(mono_left_ms(now, core.run.halt_until), 5000);
-}
-
-static void an_order_to_a_keeper_that_was_away_makes_no_start_late(void **)
-{
-	begin("run_script_timeout 3\n" SCRIPT SERVICE, 1, PROVEN_ALL);
-	THEN(LOCK(LOCK_HELD), "start1");
-	now = mono_add_ms(now, 9000);
-	THEN(tell(COPY_RUNNING, PROVEN_ALL), "");
-	THEN(step((struct keep_event){ .kind = KEEP_DONE, .item = 1, .unseen_ms = 8000 }),
-	     "start2");
-	THEN(after(1999), "");
-	THEN(after(1), "cancel2 [halting]");
-}
-
-static const char *stall(int64_t ms)
-{
-	now = mono_add_ms(now, ms);
-	return step((struct keep_event){ .stalled_ms = ms });
-}
-
-static void five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts(void **)
-{
-	begin("run_script_timeout 5\n" SERVICE "service_start_timeout 5\n", 1, PROVEN_ALL);
-	THEN(LOCK(LOCK_HELD), "start1");
-	for (int i = 0; i < 5; i++)
-		THEN(stall(60000), "");
-	assert_non_null(strstr(stall(60000), "cancel1"));
-	running("halt_script_timeout 5\n" DISK, 1);
-	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
-	THEN(stall(300000), "");
-	THEN(DONE(1), "clear0");
-	THEN(DONE(0), "release");
-	THEN(stall(90000), "");
-	assert_int_equal(core.run.halt_failure, FAILURE_NONE);
-	running(DISK, 1);
-	order.stop_by = mono_add_ms(now, 8000);
-	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop1 [halting]");
-	THEN(stall(4000), "cancel1 kill-all");
-	THEN(FAILS(1), "kill1");
-	THEN(stall(2000), "cancel1");
-}
-
 /* S5: a script on disks that cannot reserve could write beside the next holder. */
 static void nothing_prolongs_a_script_after_its_lock_is_lost(void **)
 {
 	running(SCRIPT, 0);
-	core.is_doomed = 1;
+	core.run.is_rough = true;
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "kill1 [halting]");
 	LOCK(LOCK_LOST);
-	THEN(stall(10000), "cancel1");
+	THEN(after(10000), "cancel1");
 }
 
 static void no_address_puts_off_the_end_of_the_lease(void **)
@@ -201,18 +155,6 @@ static void a_check_without_the_daemons_is_excused_for_a_while(void **)
 		THEN(ends(1, OUTCOME_UNREACHED), "");
 	}
 	THEN(after(KEEP_EXCUSE_MS - 100000), "check1");
-	THEN(ends(1, OUTCOME_UNREACHED), "[failing]");
-}
-
-static void a_stall_uses_up_no_excuse(void **)
-{
-	running(AGENT "agent_monitor_interval 100\n", 0);
-	THEN(after(100000), "check1");
-	THEN(ends(1, OUTCOME_UNREACHED), "");
-	assert_true(keep_is_timed(&core));
-	THEN(stall(KEEP_EXCUSE_MS), "check1");
-	THEN(ends(1, OUTCOME_UNREACHED), "");
-	THEN(after(KEEP_EXCUSE_MS), "check1");
 	THEN(ends(1, OUTCOME_UNREACHED), "[failing]");
 }
 
@@ -353,9 +295,6 @@ int main(void)
 		cmocka_unit_test(cmrunserv_of_a_script_waits_for_the_volumes),
 		cmocka_unit_test(a_disk_without_a_reservation_waits_for_late_writes),
 		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
-		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
-		cmocka_unit_test(an_order_to_a_keeper_that_was_away_makes_no_start_late),
-		cmocka_unit_test(five_minutes_of_stalls_are_no_timeout_while_the_lease_lasts),
 		cmocka_unit_test(nothing_prolongs_a_script_after_its_lock_is_lost),
 		cmocka_unit_test(no_address_puts_off_the_end_of_the_lease),
 		cmocka_unit_test(an_address_that_is_held_up_is_no_timeout),
@@ -364,7 +303,6 @@ int main(void)
 		cmocka_unit_test(an_unmount_has_time_for_as_long_as_its_disk_writes),
 		cmocka_unit_test(so_has_a_release_for_ten_minutes),
 		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),
-		cmocka_unit_test(a_stall_uses_up_no_excuse),
 		cmocka_unit_test(a_lapse_excuses_ten_failures_and_no_leftovers),
 		cmocka_unit_test(the_wait_for_an_address_is_not_the_time_of_a_call),
 	};

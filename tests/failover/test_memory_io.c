@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: keeperclient failover/keeper/memory_io.c failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: keeperclient failover/keeper/memory_io.c
+ * LINK: failover/keeper/keeper_core.c failover/keeper/keeper_core_call.c
+ * LINK: failover/keeper/keeper_core_start.c failover/keeper/keeper_core_run.c
+ * LINK: failover/keeper/keeper_core_halt.c failover/keeper/keeper_core_time.c
+ * LINK: failover/keeper/keeper_core_status.c failover/keeper/keeper_traits_wire.c
  *
  * test_memory_io.c - what one keeper hands to the next.
  */
@@ -15,20 +19,22 @@
 #include <cmocka.h>
 
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/service_io.h"
 
-const struct field known_fields[] = { { 0 } };
-
-void keeper_say(const char *fmt, ...)
+int service_state_read(const struct package *, unsigned, struct service_state *)
 {
-	fail_msg("%s", fmt);
+	return RC_STATE;
 }
 
-static void every_flag_of_an_item_is_handed_on(void **)
+/* Set all bytes between two members, which are flags. */
+#define FLAGS_SET(object, first, last)                                                             \
+	memset((char *)&(object) + offsetof(typeof(object), first), true,                          \
+	       offsetof(typeof(object), last) - offsetof(typeof(object), first) + 1)
+
+static void every_flag_is_handed_on(void **)
 {
 	static const struct package package = { .name = "db" };
 	static struct memory former, next;
-	const size_t from = offsetof(struct keep_item, is_cancelled);
-	const size_t bytes = offsetof(struct keep_item, restarts) - from;
 	char folder[] = "/tmp/holdfast-test-XXXXXX", path[PATH_MAX];
 	struct err err;
 	int is_known;
@@ -38,13 +44,11 @@ static void every_flag_of_an_item_is_handed_on(void **)
 	mkdir(keeper_path(path, "db", ""), 0700);
 	former.core.package = next.core.package = &package;
 	assert_int_equal(group_name_new(former.group, &err), 0);
-	memset((char *)former.core.items + from, 1, bytes);
-	/* All of it, but for any padding at its end. */
-	static_assert(sizeof former.core.run - offsetof(struct keep_run, is_halt_spared) <= 8,
-		      "its last member");
-	memset(&former.core.run, 'x', offsetof(struct keep_run, is_halt_spared) + sizeof(int));
-	former.core.run.why[KEEP_TEXT_BYTES - 1] = former.core.run.halt_why[KEEP_TEXT_BYTES - 1] =
-		'\0';
+	FLAGS_SET(former.core.items[0], is_cancelled, has_daemon);
+	FLAGS_SET(former.core.run, is_cycling, is_left);
+	former.core.items[0].restarts = 7;
+	former.core.items[0].window_ends = MONO_NEVER;
+	strcpy(former.core.run.halt_why, "why");
 	memory_save(&former);
 	is_known = memory_load(&next, &err);
 	keeper_forget("db", &(struct keeper_report){ 0 });
@@ -56,7 +60,7 @@ static void every_flag_of_an_item_is_handed_on(void **)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(every_flag_of_an_item_is_handed_on) };
+	const struct CMUnitTest tests[] = { cmocka_unit_test(every_flag_is_handed_on) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

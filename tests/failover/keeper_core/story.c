@@ -9,7 +9,7 @@ struct keeper_core core;
 struct keep_order order;
 struct keep_out out;
 mono_t now;
-int has_processes, is_frozen;
+bool has_processes, is_frozen;
 
 const char *step(struct keep_event event)
 {
@@ -22,7 +22,7 @@ const char *step(struct keep_event event)
 	event.now = now;
 	event.is_frozen = is_frozen;
 	event.text = "why";
-	event.has_processes[1] = (unsigned char)has_processes;
+	event.has_processes[1] = has_processes;
 	keep_step(&core, &event, &out);
 	told[1] = '\0';
 	for (unsigned i = 0; i < out.count; i++) {
@@ -66,6 +66,18 @@ void core_make(int is_guarded)
 					? PROVEN_ADDRESSES
 				: is_guarded ? 0
 					     : PROVEN_PROCESSES;
+}
+
+const char *keeper_restart(void)
+{
+	static struct keeper_core former;
+
+	former = core;
+	core_make(former.is_guarded);
+	core.run = former.run;
+	for (unsigned i = 0; i <= core.count; i++)
+		memcpy(&core.items[i], &former.items[i], offsetof(struct keep_item, until));
+	return tell(order.wanted, order.proven);
 }
 
 constexpr uint32_t USUAL_WINDOW_MS = 600'000;

@@ -32,8 +32,8 @@ extern struct keeper_core core;
 extern struct keep_order order;
 extern struct keep_out out;
 extern mono_t now;
-extern int has_processes; /* item 1 */
-extern int is_frozen;
+extern bool has_processes; /* item 1 */
+extern bool is_frozen;
 
 /* A new core for the package. */
 void core_make(int is_guarded);
@@ -49,6 +49,7 @@ const char *step(struct keep_event event);
 const char *tell(enum copy_state wanted, unsigned proven);
 const char *ends(unsigned item, enum keep_outcome outcome);
 const char *after(int64_t ms);
+const char *keeper_restart(void); /* a new core loads what the old one has saved */
 const char *maintain(int is_on);
 const char *wish(unsigned item, int is_to_run);
 
