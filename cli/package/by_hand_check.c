@@ -92,7 +92,7 @@ static int aliases_check(const struct check *check, const json_t *names)
 
 	for (size_t i = 0; i < json_array_size(names); i++) {
 		struct err ignored;
-		/* A file that cannot be read starts nothing, and rival_check() refuses if it runs. */
+		/* An unreadable file starts nothing, and rival_check() refuses if it runs. */
 		const struct package *other = other_load(
 			json_string_value(json_array_get(names, i)), &ignored);
 

@@ -7,7 +7,7 @@ bats_require_minimum_version 1.5.0
 load disks
 
 runs_misnamed() {
-	named db other "$@"
+	named db other
 	SOURCE=/run/name db_add
 	runs_on a
 	eventually says_other_disks b
