@@ -87,7 +87,8 @@ halted_cluster() {
 	eventually db_says b '.nodes[0].unseen'
 	eventually test ! -e "$NODES/a/state/packages/db.by-hand"
 	run ! on b holdfast package start db
-	on b holdfast package forget db a <<<a
+	forgets() { on b holdfast package forget db a <<<a; }
+	eventually forgets
 	eventually db_says b '.state == "running"'
 }
 

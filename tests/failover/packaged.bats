@@ -373,7 +373,7 @@ table_facts() { op b table-get | jq -c '.facts | {op: "table-put", epoch, versio
 	whole a b
 	eventually package_is b db '.nodes[0].unseen'
 	on b holdfast package why db | grep 'holdfast package forget'
-	on b holdfast package list db | grep ' unknown .*a has come back without it; see holdfast package forget'
+	on b holdfast package list db | grep ' unknown .*before a rebooted; to confirm its end: holdfast package forget'
 	on b holdfast status | tr -s ' \n' ' ' | grep 'holdfast package forget db a'
 	on a holdfast package attach 2>&1 | grep 'holdfast package forget db a'
 	run ! on b holdfast package forget db a <<<yes
