@@ -206,7 +206,7 @@ $(eval $(call program,fence_meatware,fence-agents/meatware,holdfast-agent meatwa
 $(eval $(call program,fence_pdu,fence-agents/pdu,holdfast-agent snmpdev host base,netsnmp))
 $(eval $(call program,fence_pill,fence-agents/pill,holdfast-agent lockdclient host base,))
 $(eval $(call program,fence_testing,fence-agents/testing,holdfast-agent host base,))
-$(eval $(call program,holdfast,$(CLI_FOLDERS),kit fencer snmpdev meatware watch keeperclient lockdclient clusterclient stream lockd diskhb disk host base,jansson libuv blkid))
+$(eval $(call program,holdfast,$(CLI_FOLDERS),kit fencer snmpdev meatware watch keeperclient lockdclient clusterclient stream lockd diskhb disk host base,jansson libuv blkid libxml-2.0))
 
 FENCE_AGENTS := $(filter fence_%,$(ALL_PROGRAMS))
 

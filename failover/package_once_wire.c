@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "failover/known_agents_wire.h"
 #include "failover/package_names_wire.h"
 
 /* For a program that leaves nothing in the kernel of its node. */
@@ -49,7 +50,7 @@ bool package_awaits_end(const struct package *package, bool is_guarded)
 static const char *exclusive_action(const struct resource *agent)
 {
 	const struct resource_use use = resource_use(agent);
-	const char *mode = package_agent_setting(agent, "LVM-activate", "activation_mode");
+	const char *mode = agent_value(agent, AGENT_ACTIVATION);
 
 	if (use.address)
 		return "adds an address";

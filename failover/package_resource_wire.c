@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/path.h"
+#include "failover/known_agents_wire.h"
 #include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 
@@ -39,12 +40,6 @@ static const char *without_dev(const char *name)
 	return strncmp(name, "/dev/", 5) == 0 ? name + 5 : name;
 }
 
-/* Of ocf:PROVIDER:NAME and of ocf:/PATH. */
-static const char *agent_file(const char *type)
-{
-	return (strrchr(type, '/') ?: strrchr(type, ':')) + 1;
-}
-
 static const char *if_same(const char *a, const char *b)
 {
 	return a && b && strcmp(a, b) == 0 ? a : NULL;
@@ -61,7 +56,7 @@ static int agents_clash(const struct resource *a, const struct resource *b)
 	const char *of_a = a->agent.type, *of_b = b->agent.type;
 
 	return of_a && of_b && *of_a == 'o' && *of_b == 'o' && if_same(a->name, b->name) &&
-	       strcmp(agent_file(of_a), agent_file(of_b)) == 0;
+	       strcmp(agent_file_name(of_a), agent_file_name(of_b)) == 0;
 }
 
 size_t unit_stem_length(const char *name)
@@ -78,7 +73,7 @@ static const char *service_of(const struct resource *r, size_t *length)
 	const char *name = r->kind == RESOURCE_UNIT ? r->name : NULL, *suffix;
 
 	if (type && (*type == 'l' || (*type == 'h' && !r->settings_count)))
-		name = agent_file(type);
+		name = agent_file_name(type);
 	if (!name)
 		return NULL;
 	suffix = strrchr(name, '.');
@@ -95,36 +90,11 @@ static int services_clash(const struct resource *a, const struct resource *b)
 	return name && other && length == other_length && strncmp(name, other, length) == 0;
 }
 
-/* The scripts of Heartbeat 1 pass their arguments on to the OCF agent of the same name, as these parameters. */
-static const char *argument_name(unsigned index, const char *script)
-{
-	static const char *const scripts[][5] = { { "Filesystem", "device", "directory", "fstype",
-						    "options" },
-						  { "IPaddr", "ip" },
-						  { "IPaddr2", "ip" },
-						  { "IPv6addr", "ipv6addr" },
-						  { "LVM", "volgrpname" } };
-
-	for (size_t i = 0; index < 4 && i < sizeof scripts / sizeof *scripts; i++)
-		if (strcmp(scripts[i][0], script) == 0)
-			return scripts[i][1 + index] ?: "";
-	return "";
-}
-
 const char *package_agent_setting(const struct resource *resource, const char *agent,
 				  const char *name)
 {
-	const char *type = resource->kind == RESOURCE_AGENT ? resource->agent.type : NULL;
-
-	if (!type || *type == 'l' || strcmp(agent_file(type), agent) != 0)
-		return NULL;
-	for (unsigned i = 0; i < resource->settings_count; i++) {
-		const struct package_setting *it = &resource->settings[i];
-
-		if (strcmp(*type == 'o' ? it->name : argument_name(i, agent), name) == 0)
-			return it->value && *it->value ? it->value : NULL;
-	}
-	return NULL;
+	return strcmp(known_agent(resource)->name, agent) == 0 ? agent_parameter(resource, name)
+							       : nullptr;
 }
 
 /* What a resource takes, by itself or as one of the usual agents for that; NULL: nothing. */
@@ -132,17 +102,15 @@ const char *package_agent_setting(const struct resource *resource, const char *a
 /* The servers behind an LVS director have its address too, on their loopback interface. */
 static int is_on_loopback(const struct resource *r)
 {
-	const char *nic = package_agent_setting(r, "IPaddr2", "nic");
-	const char *rest = strstr(package_agent_setting(r, "IPaddr2", "ip") ?: "", "/lo");
+	const char *nic = agent_value(r, AGENT_INTERFACE);
+	const char *rest = strstr(agent_value(r, AGENT_ADDRESS) ?: "", "/lo");
 
 	return (nic && strcmp(nic, "lo") == 0) || (rest && strcspn(rest + 1, ":/") == 2);
 }
 
 const char *resource_address(const struct resource *r)
 {
-	const char *ip = package_agent_setting(r, "IPaddr2", "ip")
-				 ?: package_agent_setting(r, "IPaddr", "ip")
-				 ?: package_agent_setting(r, "IPv6addr", "ipv6addr");
+	const char *ip = agent_value(r, AGENT_ADDRESS);
 	uint8_t bytes[CLUSTER_IP_BYTES];
 
 	if (r->kind == RESOURCE_ADDRESS)
@@ -152,21 +120,18 @@ const char *resource_address(const struct resource *r)
 
 const char *package_mount_point(const struct resource *r)
 {
-	return r->kind == RESOURCE_FILE_SYSTEM
-		       ? r->fs.directory
-		       : package_agent_setting(r, "Filesystem", "directory");
+	return r->kind == RESOURCE_FILE_SYSTEM ? r->fs.directory : agent_value(r, AGENT_DIRECTORY);
 }
 
 const char *package_mount_options(const struct resource *r)
 {
 	return r->kind == RESOURCE_FILE_SYSTEM ? r->fs.mount_options
-					       : package_agent_setting(r, "Filesystem", "options");
+					       : agent_value(r, AGENT_MOUNT_OPTIONS);
 }
 
 static const char *mount_source(const struct resource *r)
 {
-	return r->kind == RESOURCE_FILE_SYSTEM ? r->name
-					       : package_agent_setting(r, "Filesystem", "device");
+	return r->kind == RESOURCE_FILE_SYSTEM ? r->name : agent_value(r, AGENT_SOURCE);
 }
 
 int package_mount_is_comparable(const struct resource *r)
@@ -179,8 +144,7 @@ int package_mount_is_comparable(const struct resource *r)
 
 static const char *mount_type(const struct resource *r)
 {
-	return r->kind == RESOURCE_FILE_SYSTEM ? r->fs.type
-					       : package_agent_setting(r, "Filesystem", "fstype");
+	return r->kind == RESOURCE_FILE_SYSTEM ? r->fs.type : agent_value(r, AGENT_FS_TYPE);
 }
 
 bool package_mount_is_exclusive(const struct resource *r)
@@ -207,7 +171,7 @@ int package_mount_is_in_memory(const struct resource *r)
 /* A name like "tmpfs" is no device. Nor is the folder or server that an agent mounts. */
 static const char *device_of(const struct resource *r)
 {
-	const char *device = package_agent_setting(r, "Filesystem", "device");
+	const char *device = agent_value(r, AGENT_SOURCE);
 
 	if (r->kind == RESOURCE_FILE_SYSTEM)
 		return strpbrk(r->name, "/=") ? r->name : NULL;
@@ -216,10 +180,7 @@ static const char *device_of(const struct resource *r)
 
 static const char *volume_group_of(const struct resource *r)
 {
-	const char *name = r->kind == RESOURCE_VOLUMES
-				   ? r->name
-				   : package_agent_setting(r, "LVM", "volgrpname")
-					     ?: package_agent_setting(r, "LVM-activate", "vgname");
+	const char *name = r->kind == RESOURCE_VOLUMES ? r->name : agent_value(r, AGENT_GROUP);
 
 	return name ? without_dev(name) : NULL;
 }
@@ -280,7 +241,6 @@ static const char *run_path(const char *path)
 /* As far as the file of the package tells. They count from 0; NULL: no more is known. */
 static const char *pid_file_of(const struct resource *r, unsigned number)
 {
-	const char *agent;
 	unsigned count = 0;
 
 	if (r->kind != RESOURCE_AGENT || !r->agent.type || *r->agent.type != 'o')
@@ -290,10 +250,7 @@ static const char *pid_file_of(const struct resource *r, unsigned number)
 		    r->settings[s].value[0] == '/' && count++ == number)
 			return run_path(r->settings[s].value);
 	/* Most agents name theirs after the instance. */
-	agent = agent_file(r->agent.type);
-	return count + number == 0 && (if_same(agent, "mysql") || if_same(agent, "mariadb"))
-		       ? "/run/mysqld/mysqld.pid"
-		       : NULL;
+	return count + number == 0 ? known_agent(r)->pid_file : nullptr;
 }
 
 /* The first pid file of `a` that `b` has too, or that it lacks. NULL: none. */
@@ -335,8 +292,7 @@ int package_resources_take_the_same(const struct resource *a, const struct resou
 	       is_same(of_a.volume, of_b.volume) && !pid_file_find(a, b, 0) &&
 	       !pid_file_find(b, a, 0) && is_same(package_mount_point(a), package_mount_point(b)) &&
 	       binds_alike(package_mount_options(a), package_mount_options(b)) &&
-	       is_same(package_agent_setting(a, "Filesystem", "device"),
-		       package_agent_setting(b, "Filesystem", "device"));
+	       is_same(agent_value(a, AGENT_SOURCE), agent_value(b, AGENT_SOURCE));
 }
 
 int package_setting_is_pid_file(const struct package_setting *setting)
@@ -351,48 +307,13 @@ static int is_block_device(const char *name)
 	       name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
 }
 
-/* Debian 12 enables and starts each of these when it installs it. The parameter tells its instance from others. */
-static const struct server {
-	const char *agent, *unit, *parameter, *usual;
-	int is_default; /* the agent takes that without the parameter */
-} servers[] = {
-	{ "apache", "apache2", "configfile", "/etc/apache2/apache2.conf", 1 },
-	{ "dhcpd", "isc-dhcp-server", "config", "/etc/dhcp/dhcpd.conf", 0 },
-	{ "dovecot", "dovecot", "config_file", "/etc/dovecot/dovecot.conf", 1 },
-	{ "mysql", "mariadb", "datadir", "/var/lib/mysql", 1 },
-	{ "named", "named", "named_config", "/etc/bind/named.conf", 0 },
-	{ "nginx", "nginx", "configfile", "/etc/nginx/nginx.conf", 1 },
-	{ "pgsql", "postgresql@15-main", "pgdata", "/var/lib/postgresql/15/main", 0 },
-	{ "postfix", "postfix@-", "config_dir", "/etc/postfix", 1 },
-	{ "proftpd", "proftpd", "conffile", "/etc/proftpd/proftpd.conf", 0 },
-	{ "redis", "redis-server", "config", "/etc/redis/redis.conf", 1 },
-	{ "slapd", "slapd", "config", "/etc/ldap/slapd.d", 1 },
-	{ "Squid", "squid", "squid_conf", "/etc/squid/squid.conf", 0 },
-	{ "vsftpd", "vsftpd", "conffile", "/etc/vsftpd.conf", 0 },
-};
-
-static const struct server *server_of(const struct resource *r)
-{
-	const char *type = r->kind == RESOURCE_AGENT ? r->agent.type ?: "" : "";
-
-	for (size_t i = 0; strncmp(type, "ocf:", 4) == 0 && i < sizeof servers / sizeof *servers;
-	     i++)
-		if (strcmp((strrchr(type, '/') ?: strrchr(type, ':')) + 1, servers[i].agent) == 0)
-			return &servers[i];
-	return NULL;
-}
-
 static const char *unit_behind(const struct resource *r)
 {
-	const struct server *server = server_of(r);
+	const struct known_agent *known = known_agent(r);
+	const char *instance = agent_value(r, AGENT_INSTANCE);
 
-	if (server) {
-		const char *given = package_agent_setting(r, server->agent, server->parameter);
-
-		return (given ? paths_equal(given, server->usual) : server->is_default)
-			       ? server->unit
-			       : NULL;
-	}
+	if (instance ? paths_equal(instance, known->unit_instance) : known->unit_is_default)
+		return known->unit;
 	if (r->kind == RESOURCE_AGENT && strncmp(r->agent.type ?: "", "lsb:", 4) == 0)
 		return r->agent.type + 4;
 	return r->kind == RESOURCE_UNIT ? r->name : NULL;
@@ -401,33 +322,30 @@ static const char *unit_behind(const struct resource *r)
 struct resource_use resource_use(const struct resource *resource)
 {
 	const char *device = device_of(resource);
-	const char *volume = package_agent_setting(resource, "LVM-activate", "lvname");
+	const char *volume = agent_value(resource, AGENT_VOLUME);
 
 	return (struct resource_use){
 		.device = device && is_block_device(device) ? device : NULL,
-		.source = device ?: package_agent_setting(resource, "Filesystem", "device"),
+		.source = device ?: agent_value(resource, AGENT_SOURCE),
 		.group = volume_group_of(resource),
 		.volume = volume,
 		.address = resource_address(resource),
 		.unit = unit_behind(resource),
-		.is_server = server_of(resource) != NULL,
+		.is_server = known_agent(resource)->unit != nullptr,
 	};
 }
 
-static enum resource_reach agent_reach(const char *type)
+/* An agent of another provider may do anything, whatever its name. */
+static enum resource_reach agent_reach(const struct resource *agent)
 {
-	/* These only run a server, or nothing. Any other may leave on a lost node what no ejection ends: an address, say. */
-	static const char *const harmless[] = { "pgsql", "mysql",   "oracle", "oralsnr", "apache",
-						"nginx", "symlink", "Delay",  "Dummy" };
 	static const char provider[] = "ocf:heartbeat:";
+	const struct known_agent *known = known_agent(agent);
 
-	if (strncmp(type, provider, sizeof provider - 1) != 0)
+	if (strncmp(agent->agent.type, provider, sizeof provider - 1) != 0)
 		return REACH_BEYOND_DISKS;
-	type += sizeof provider - 1;
-	for (size_t i = 0; i < sizeof harmless / sizeof *harmless; i++)
-		if (strcmp(type, harmless[i]) == 0)
-			return REACH_DISKS;
-	return strcmp(type, "Filesystem") == 0 ? REACH_OF_DEVICE : REACH_BEYOND_DISKS;
+	if (known->uses_only_disks)
+		return REACH_DISKS;
+	return known->parameters[AGENT_SOURCE] ? REACH_OF_DEVICE : REACH_BEYOND_DISKS;
 }
 
 enum resource_reach resource_reach(const struct resource *resource)
@@ -446,7 +364,7 @@ enum resource_reach resource_reach(const struct resource *resource)
 		/* S5: no ejection ends an address, whatever the file says. */
 		return resource->agent.is_disks_only && !resource_use(resource).address
 			       ? REACH_DISKS
-			       : agent_reach(resource->agent.type);
+			       : agent_reach(resource);
 	default:
 		return REACH_DISKS;
 	}

@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "base/path.h"
+#include "failover/known_agents_wire.h"
 #include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 
@@ -338,21 +339,23 @@ static int circles_check(struct all *all, struct err *err)
 /* That agent cannot stop if its interface has a second primary address. Each of ours is one, and may come to any interface. */
 static int source_agent_check(const struct all *all, struct err *err)
 {
-	const char *agent = NULL, *address = NULL;
+	const char *agent = NULL, *type = NULL, *address = NULL;
 
 	for (size_t i = 0; i < all->count; i++)
 		for (unsigned r = 0; r < all->packages[i]->resources_count; r++) {
 			const struct resource *it = &all->packages[i]->resources[r];
 
-			if (package_agent_setting(it, "IPsrcaddr", "ipaddress"))
+			if (known_agent(it)->needs_single_address) {
 				agent = all->packages[i]->name;
+				type = known_agent(it)->name;
+			}
 			if (it->kind == RESOURCE_ADDRESS && !strchr(it->name, ':'))
 				address = all->packages[i]->name;
 		}
 	if (!agent || !address)
 		return 0;
 	return err_set(err, RC_CONFIG, "use ip_route instead, or IPaddr2 for all addresses of IPv4",
-		       "package %s: IPsrcaddr could not stop beside the ip_address of %s", agent,
+		       "package %s: %s could not stop beside the ip_address of %s", agent, type,
 		       address);
 }
 

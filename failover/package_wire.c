@@ -12,6 +12,7 @@
 
 #include "base/conf.h"
 #include "base/nearest.h"
+#include "failover/known_agents_wire.h"
 #include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 
@@ -629,7 +630,6 @@ static int resources_finish(struct parse *p)
 /* The link that an address needs; its subnet is nullptr if the file does not tell. */
 static struct package_link link_of(const struct resource *resource)
 {
-	static const char *const agents[] = { "IPaddr2", "IPaddr", "IPv6addr" };
 	const char *address = resource_address(resource), *interface = nullptr;
 
 	/* A script of Heartbeat 1 may have a prefix length and an interface behind the address. */
@@ -637,8 +637,8 @@ static struct package_link link_of(const struct resource *resource)
 		return (struct package_link){};
 	if (resource->kind == RESOURCE_ADDRESS)
 		interface = resource->ip.standby;
-	for (size_t i = 0; !interface && i < sizeof agents / sizeof *agents; i++)
-		interface = package_agent_setting(resource, agents[i], "nic");
+	else
+		interface = agent_value(resource, AGENT_INTERFACE);
 	return (struct package_link){ address, interface ?: "" };
 }
 

@@ -2,17 +2,18 @@
  *
  * parameters.c - the parameters of OCF agents, against their metadata; see parameters.h.
  *
- * The metadata is that of the OCF Resource Agent API 1.1. Only its tags are read.
+ * The metadata is that of the OCF Resource Agent API 1.1.
  */
 #include "cli/package/parameters.h"
 
 #include <fnmatch.h>
+#include <libxml/parser.h>
 #include <stdlib.h>
 
 #include "base/nearest.h"
 #include "cli/common/members.h"
 #include "cli/package/files.h"
-#include "failover/package_names_wire.h"
+#include "failover/known_agents_wire.h"
 #include "host/child.h"
 #include "host/clock.h"
 #include "host/trust.h"
@@ -24,80 +25,69 @@ static const char undeclared[] = "@(OCF_CHECK_LEVEL|CRM_meta_*|trace_ra|trace_fi
 
 /* ---- the metadata ---- */
 
-#define BLANKS " \t\r\n"
-
-static int tag_is(const char *tag, const char *name)
+static bool is_element(const xmlNode *node, const char *name)
 {
-	return strncmp(tag, name, strlen(name)) == 0 && strspn(tag + strlen(name), BLANKS "/>");
+	return node && xmlStrEqual(node->name, BAD_CAST name);
 }
 
-/* The tag after `at`, from behind its "<"; NULL: there is none. */
-static const char *tag_next(const char *at)
+/* A new string; "" if the attribute is missing. */
+static json_t *attribute_of(const xmlNode *node, const char *name)
 {
-	while (at && (at = strchr(at, '<'))) {
-		at++;
-		if (strncmp(at, "!--", 3) == 0)
-			at = strstr(at, "-->");
-		else if (strncmp(at, "![CDATA[", 8) == 0)
-			at = strstr(at, "]]>");
-		else
-			return at;
+	xmlChar *value = xmlGetProp(node, BAD_CAST name);
+	json_t *text = json_string(value ? (const char *)value : "");
+
+	xmlFree(value);
+	return text;
+}
+
+/* `pattern` is for fnmatch(3). */
+static bool attribute_matches(const xmlNode *node, const char *name, const char *pattern)
+{
+	json_t *value = attribute_of(node, name);
+	const bool matches = fnmatch(pattern, json_string_value(value), FNM_EXTMATCH) == 0;
+
+	json_decref(value);
+	return matches;
+}
+
+#define FOR_EACH_CHILD(child, parent)                                                              \
+	for (xmlNode *child = xmlFirstElementChild(parent); child;                                 \
+	     child = xmlNextElementSibling(child))
+
+/* A new object with `name`, `needed` and `successors`. */
+static json_t *parameter_read(xmlNode *parameter)
+{
+	json_t *successors = json_array();
+	bool is_needed = attribute_matches(parameter, "required", "@(1|true)") &&
+			 !attribute_matches(parameter, "deprecated", "@(1|true)");
+
+	FOR_EACH_CHILD (child, parameter) {
+		/* Many agents call a parameter required, and work well with its default. */
+		if (is_element(child, "deprecated") ||
+		    (is_element(child, "content") && attribute_matches(child, "default", "?*")))
+			is_needed = false;
+		FOR_EACH_CHILD (inner, child)
+			if (is_element(inner, "replaced-with"))
+				json_array_append_new(successors, attribute_of(inner, "name"));
 	}
-	return NULL;
+	return json_pack("{s:o, s:b, s:o}", "name", attribute_of(parameter, "name"), "needed",
+			 is_needed, "successors", successors);
 }
 
-/* All attributes of a tag, as a new object. */
-static json_t *attributes_read(const char *tag)
-{
-	json_t *all = json_object();
-
-	for (const char *at = tag + strcspn(tag, BLANKS "/>");;) {
-		const char *name = at + strspn(at, BLANKS), *end;
-		const size_t length = strcspn(name, BLANKS "=/>");
-
-		at = name + length + strspn(name + length, BLANKS "=");
-		end = *at == '"' || *at == '\'' ? strchr(at + 1, *at) : NULL;
-		if (!end)
-			return all;
-		json_object_setn_new(all, name, length,
-				     json_stringn(at + 1, (size_t)(end - at - 1)));
-		at = end + 1;
-	}
-}
-
-static int is_set(const json_t *attributes, const char *name)
-{
-	return member_is(attributes, name, "1") || member_is(attributes, name, "true");
-}
-
-/* A new object with `parameters`: `name`, `needed`, `successors`. NULL: it is not the whole metadata. */
+/* A new object with the array `parameters`; nullptr if the text is not an agent's metadata. */
 static json_t *metadata_read(const char *text)
 {
-	json_t *all = json_array(), *parameter = NULL;
-	int is_whole = 0;
+	xmlDoc *document = xmlReadDoc(BAD_CAST text, nullptr, nullptr,
+				      XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+	xmlNode *root = xmlDocGetRootElement(document);
+	json_t *all = is_element(root, "resource-agent") ? json_array() : nullptr;
 
-	for (const char *tag = tag_next(text); tag; tag = tag_next(tag)) {
-		json_t *it = attributes_read(tag);
-
-		if (tag_is(tag, "parameter") && member_text(it, "name")[0]) {
-			parameter = json_pack("{s:s, s:b}", "name", member_text(it, "name"),
-					      "needed",
-					      is_set(it, "required") && !is_set(it, "deprecated"));
-			json_array_append_new(all, parameter);
-		} else if (tag_is(tag, "deprecated") ||
-			   (tag_is(tag, "content") && member_text(it, "default")[0])) {
-			/* Many agents call a parameter required, and work well with its default. */
-			json_object_set_new(parameter, "needed", json_false());
-		} else if (tag_is(tag, "replaced-with") && parameter) {
-			member_add(parameter, "successors", member_text(it, "name"));
-		}
-		is_whole |= tag_is(tag, "/resource-agent");
-		json_decref(it);
-	}
-	if (is_whole)
-		return json_pack("{s:o}", "parameters", all);
-	json_decref(all);
-	return NULL;
+	FOR_EACH_CHILD (section, root)
+		FOR_EACH_CHILD (node, section)
+			if (is_element(node, "parameter"))
+				json_array_append_new(all, parameter_read(node));
+	xmlFreeDoc(document);
+	return all ? json_pack("{s:o}", "parameters", all) : nullptr;
 }
 
 static void metadata_take(void *metadata, const struct child_result *result)
@@ -209,10 +199,10 @@ static int agent_check(struct admin *admin, const struct package *package,
 		if (!member_named(metadata, "parameters", agent->settings[i].name) &&
 		    fnmatch(undeclared, agent->settings[i].name, FNM_EXTMATCH) != 0)
 			unknown_tell(admin, package, agent, metadata, agent->settings[i].name);
-	if (package_agent_setting(agent, "ping", "dampen"))
-		admin_say(admin, "warning",
-			  "warning: package %s: dampen has no effect; raise attempts instead",
-			  package->name);
+	if (agent_value(agent, AGENT_INEFFECTIVE))
+		admin_say(admin, "warning", "warning: package %s: %s has no effect; %s",
+			  package->name, known_agent(agent)->parameters[AGENT_INEFFECTIVE],
+			  known_agent(agent)->ineffective_advice);
 	json_array_foreach (json_object_get(metadata, "parameters"), i, it) {
 		if (member_is_true(it, "needed") &&
 		    !is_given(agent, metadata, member_text(it, "name")))

@@ -9,7 +9,6 @@
 
 #include "failover/client/added_io.h"
 #include "failover/client/address_io.h"
-#include "failover/client/folder_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/file.h"
 
@@ -26,19 +25,11 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 
 static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	enum { ROOM_TRIES = 4 };
 	const enum address_life life = keeper->order.is_by_hand ? ADDRESS_LASTING : ADDRESS_LEASED;
-	int rc;
 
 	if (added_forget(resource->name, err))
 		return err->rc;
-	rc = address_start(resource, life, err);
-	/* Its record needs room in /run. Another address may take that first. */
-	for (int tries = 0;
-	     tries < ROOM_TRIES && rc == RC_INTERNAL && keeper_room_make(keeper->package->name);
-	     tries++)
-		rc = address_start(resource, life, err);
-	return rc;
+	return address_start(resource, life, err);
 }
 
 static int check(const struct keeper *, const struct resource *resource, struct err *err)
@@ -52,7 +43,7 @@ static int stop(const struct keeper *, const struct resource *resource, struct e
 }
 
 /* Let a service bind the address before it is there. The setting stays, for other packages may count on it. */
-static int defer(const struct keeper *, const struct resource *resource, struct err *err)
+int address_defer(const struct keeper *, const struct resource *resource, struct err *err)
 {
 	const char *path = strchr(resource->name, ':') ? "/proc/sys/net/ipv6/ip_nonlocal_bind"
 						       : "/proc/sys/net/ipv4/ip_nonlocal_bind";
@@ -75,16 +66,15 @@ static int defer(const struct keeper *, const struct resource *resource, struct 
 	return rc;
 }
 
-static int detach(const struct keeper *keeper, const struct resource *resource, struct err *err)
+int address_detach(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	return check(keeper, resource, err) ?: address_start(resource, ADDRESS_LASTING, err);
 }
 
-const struct resource_driver address_driver = { .needs = needs,
-						.validate = validate,
-						.start = start,
-						.check = check,
-						.stop = stop,
-						.defer = defer,
-						.detach = detach,
-						.attach = start };
+const struct resource_driver address_driver = {
+	.needs = needs,
+	.validate = validate,
+	.start = start,
+	.check = check,
+	.stop = stop,
+};

@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * agent_address_io.c - asks the kernel about an address that has no lifetime: that of an agent, or of an admin. See keeper.h.
+ * agent_address_io.c - asks the kernel about an address that has no lifetime: that of an agent, or of an admin. See agent.h.
  */
 #include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "failover/keeper/keeper.h"
+#include "failover/keeper/agent.h"
 #include "failover/package_names_wire.h"
 #include "host/net/netlink_io.h"
 
 /* The interface that the agent is told, without a label. 0: any, also if it has been renamed since. */
 static unsigned device_of(const struct resource *resource)
 {
-	const char *nic = package_agent_setting(resource, "IPaddr2", "nic")
-		?: package_agent_setting(resource, "IPaddr", "nic") ?: package_agent_setting(resource, "IPv6addr", "nic");
+	const char *nic = agent_value(resource, AGENT_INTERFACE);
 
 	return nic ? if_nametoindex(strndupa(nic, strcspn(nic, ":"))) : 0;
 }
@@ -57,14 +56,8 @@ int agent_address_probe(const char *given, struct err *err)
 	return address_find(given, 0, 0, err);
 }
 
-int agent_address_is_up(const struct resource *resource)
-{
-	struct err ignored;
-
-	return address_find(resource_use(resource).address ?: "", device_of(resource), 0,
-			    &ignored) == RC_BUSY;
-}
-
+/* An agent may find its interface by the routes. While the link is down, both its stop and its
+ * monitor then take the address for gone. */
 int agent_address_end(const struct resource *resource, struct err *err)
 {
 	const char *address = resource_use(resource).address ?: "";

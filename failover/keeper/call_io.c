@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "failover/client/added_io.h"
+#include "failover/keeper/agent.h"
 #include "failover/keeper/call_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/thaw_io.h"
@@ -57,18 +58,12 @@ static void item_clear(const struct keeper *keeper, unsigned item)
 		program_await_end(group, 1, MONO_NEVER);
 		group_remove(group);
 	}
-	podman_container_end(keeper, &keeper->package->resources[item - 1]);
 }
 
 /* S5: a killed process may stay, and then only its disks are taken. So all else comes before that wait too. */
 static enum keep_outcome package_clear(const struct keeper *keeper, const struct keeper_core *core,
 				       struct err *err)
 {
-	if (!core->run.has_leftovers && (!keeper_lacks(keeper->package->name, STRAY_UNIT) ||
-					 !keeper_lacks(keeper->package->name, STRAY_AGENT))) {
-		err_set(err, RC_STATE, SEE_LOG, "what ran before its start has not stopped");
-		return OUTCOME_NOT_UNDONE;
-	}
 	added_remove(keeper->package->name, &(struct err){ 0 });
 	for (unsigned i = 1; i <= keeper->package->resources_count; i++)
 		item_clear(keeper, i);
@@ -151,61 +146,40 @@ static int optional(resource_call *call, const struct keeper *keeper,
 	return call ? call(keeper, resource, err) : 0;
 }
 
-static int strays_end(const struct keeper *keeper, struct err *err)
-{
-	unsigned kinds = 0;
-
-	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
-		const struct resource *it = &keeper->package->resources[i];
-
-		if (!(kinds & 1u << it->kind) &&
-		    optional(driver_of(it)->strays_end, keeper, it, err))
-			return err->rc;
-		kinds |= 1u << it->kind;
-	}
-	return 0;
-}
-
-/* Its start may have failed, or been cut short, beside a server with the same pid file. S11: once it has started, a process
- * that its file names may be its own, in whatever group. */
-static int may_stop_another(const struct resource *resource, const struct keep_item *it)
-{
-	return (it->call == CALL_STOP || it->call == CALL_KILL) && !it->has_started &&
-	       resource_use(resource).is_server;
-}
-
 static int driver_call(const struct keeper *keeper, const struct resource *resource,
 		       const struct keep_item *it, struct err *err)
 {
 	const struct resource_driver *driver = driver_of(resource);
-	resource_call *check = it->is_promoted ? agent_check_promoted : driver->check;
-	resource_call *const calls[] = {
-		[CALL_DEFER] = driver->defer,
-		[CALL_START] = driver->start,
-		[CALL_CHECK] = check,
-		[CALL_PROMOTE] = agent_promote,
-		[CALL_DEMOTE] = agent_demote,
-		[CALL_STOP] = driver->stop,
-		/* An agent that was never asked to stop may have more to undo than processes. */
-		[CALL_KILL] = it->has_hung && driver->stop_hung ? driver->stop_hung : driver->stop,
-		[CALL_DETACH] = driver->detach,
-		[CALL_ATTACH] = driver->attach,
-	};
-	const int rc = it->call == CALL_ATTACH ? optional(check, keeper, resource, err) : 0;
+	const bool is_address = resource->kind == RESOURCE_ADDRESS;
+	int rc;
 
-	if (rc)
-		return rc == CHECK_UNREACHED ? rc : RC_STATE;
-	if (it->call == CALL_STOP && it->has_stopped)
-		return 0;
-	if (may_stop_another(resource, it))
-		pid_files_hide(keeper, resource);
-	if (it->call == CALL_STOP || it->call == CALL_KILL)
-		optional(driver->stop_begin, keeper, resource, err);
-	if (it->call == CALL_KILL)
-		optional(driver->stop_force, keeper, resource, err);
-	if (it->call == CALL_KILL)
+	switch (it->call) {
+	case CALL_START:
+		return driver->start(keeper, resource, err);
+	case CALL_CHECK:
+		return optional(driver->check, keeper, resource, err);
+	case CALL_PROMOTE:
+		return optional(driver->promote, keeper, resource, err);
+	case CALL_DEMOTE:
+		return optional(driver->demote, keeper, resource, err);
+	case CALL_STOP:
+		return it->has_stopped ? 0 : driver->stop(keeper, resource, err);
+	case CALL_KILL:
+		/* A resource may have more to undo than its processes. */
 		optional(driver->kill, keeper, resource, err);
-	return optional(calls[it->call], keeper, resource, err);
+		return driver->stop(keeper, resource, err);
+	case CALL_DEFER:
+		return is_address ? address_defer(keeper, resource, err) : 0;
+	case CALL_DETACH:
+		return is_address ? address_detach(keeper, resource, err) : 0;
+	case CALL_ATTACH:
+		rc = optional(driver->check, keeper, resource, err);
+		if (rc)
+			return rc == CHECK_UNREACHED ? rc : RC_STATE;
+		return is_address ? driver->start(keeper, resource, err) : 0;
+	default:
+		return 0;
+	}
 }
 
 /* When the keeper cuts the call short, at the latest. */
@@ -338,10 +312,8 @@ static int call_prepare(const struct keeper *keeper, const struct keeper_core *c
 	const struct keep_item *it = &core->items[item];
 	const struct resource *resource = &keeper->package->resources[item - 1];
 
-	if ((it->call == CALL_START &&
-	     optional(driver_of(resource)->start_begin, keeper, resource, err)) ||
-	    group_choose(keeper, resource, it->call, err) ||
-	    (begins_package(core, item) && strays_end(keeper, err)) ||
+	if (group_choose(keeper, resource, it->call, err) ||
+	    (begins_package(core, item) && agents_units_stop(keeper, err)) ||
 	    (may_open_disks(core, item) && storage_evict(keeper, err)) ||
 	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
 	    (is_program(resource) && program_environment(keeper, err)))
@@ -434,17 +406,10 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	rc = driver_call(keeper, resource, it, err);
 	if (rc && was_no_try(resource, rc))
 		own_status->has_tried = false;
-	if (rc == 0 && it->call == CALL_STOP)
-		rc = optional(driver_of(resource)->stop_finish, keeper, resource, err);
 	if (it->call == CALL_STOP && (remains = remains_look(keeper, core, item, rc)))
 		return remains;
-	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL)) {
+	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL))
 		item_clear(keeper, item);
-		launch_inside(""); /* that group is gone */
-		rc = optional(driver_of(resource)->stop_end, keeper, resource, err);
-		if (rc && rc != STOP_UNCONFIRMED)
-			return OUTCOME_FAILED;
-	}
 	return outcome_of(resource, it, rc, err);
 }
 
@@ -493,6 +458,8 @@ pid_t call_spawn(const struct keeper *keeper, const struct keeper_core *core, un
 
 		own_until = call_until(core, it);
 		own.may_wait = it->call == CALL_STOP && keep_may_drain(core);
+		own.is_forced = it->call == CALL_KILL;
+		own.is_promoted = it->is_promoted;
 		outcome = item ? call_make(&own, core, item, &err)
 			       : package_clear(keeper, core, &err);
 	}

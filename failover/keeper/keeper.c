@@ -11,8 +11,8 @@
  *	holdfast-keeper --replay DEVICE JOURNAL	let the kernel replay it; "" is the internal one. Exit 0, or 1 with a line on stderr.
  *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-call.sh.
  */
-#include "failover/keeper/keeper.h"
 #include "failover/client/copy_text_io.h"
+#include "failover/keeper/agent.h"
 
 #include <errno.h>
 #include <fcntl.h>

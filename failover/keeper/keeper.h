@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * keeper.h - what the files of holdfast-keeper share, beside resource.h.
- *
- * The keeper itself never waits for a resource. Each call of a driver is made by a child, which outlives the keeper
- * and leaves its result in a file. So the next keeper finds a start or a stop still under way, and repeats none.
  */
 #ifndef HOLDFAST_KEEPER_H
 #define HOLDFAST_KEEPER_H
@@ -25,27 +22,6 @@ enum {
 	STOP_UNCONFIRMED = -103, /* after its stop, its monitor gives no clear answer */
 	CHANGE_KILLED = -104,	 /* a signal has ended an agent, and perhaps not its children */
 };
-
-resource_call agent_promote, agent_demote, agent_check_promoted;
-
-/* Wait while its monitor says that it runs. */
-void agent_end_await(const struct keeper *keeper, const struct resource *resource, mono_t until);
-
-/* What its monitor says before a start. `limit_ms` may be 0. It needs program_environment(), and adds to that. */
-enum agent_sight {
-	AGENT_ABSENT, /* or it cannot work on this node */
-	AGENT_AILS,   /* its monitor fails */
-	AGENT_SILENT, /* for longer than the limit */
-	AGENT_RUNS,
-};
-enum agent_sight agent_probe(const struct keeper *keeper, const struct resource *resource,
-			     uint32_t limit_ms);
-
-/* The same for the copy of an earlier boot; with `stops`, after a stop. */
-enum agent_sight agent_after_crash(const struct keeper *keeper, const struct resource *resource,
-				   int stops);
-
-int agent_is_stop_trusted(const struct resource *resource);
 
 /* By its order holdfast-handover.service would wait for all units that are starting, and a shutdown would pass it by. */
 void unit_handover_start(void);
@@ -145,12 +121,6 @@ int program_is_away(const struct keeper *keeper, const char *path);
 /* The text of a trusted script, after lines_clean(); else nullptr. It lasts until the next call. */
 const char *script_text(const char *path);
 
-/* Of a parameter of an agent, or NULL: as ocf_is_true of resource-agents. */
-int program_is_true(const char *value);
-
-/* Of options for a container: would its engine start it again, as after a boot? */
-int program_has_restart_policy(const char *options);
-
 /* S11: does this command start a container that the control group does not hold? The processes of docker are its daemon's.
  * Those of podman leave a unit, and `podman restart` brings them back outside a service. It goes by the words, and cannot look
  * into scripts. */
@@ -159,46 +129,16 @@ int program_starts_container(const char *command, int is_unit);
 /* S11: the program in a command that gives its children to logind or systemd, by the words alone; NULL: none. */
 const char *program_leaves_unit(const char *command);
 
-/* Wait for a control group to close; `until` goes by awake_now(). Returns whether it has. */
+/* Wait for a control group to close; `until` goes by clock_now(). Returns whether it has. */
 int program_await_end(const char *group, int kills, mono_t until);
-
-/* ---- podman_io.c. For other resources than the agent podman both do nothing. ---- */
-
-/* After its start: note its container, and let podman's name server go. It fails without room for the mark. */
-int podman_start_note(const struct keeper *keeper, const struct resource *resource,
-		      struct err *err);
 
 /* Reset the TCP connections in which ended programs have left data. If it may wait, they get a second to deliver it.
  * A failure is only told in the log (orphans_io.c). */
 void orphans_end(int may_wait);
 
-/* Kill what is left of that container, and wait for its end. */
-void podman_container_end(const struct keeper *keeper, const struct resource *resource);
-
 /* ---- call_io.c ---- */
 
-struct call_result {
-	pid_t pid;
-	uint64_t start; /* of that process; 0 from an earlier version */
-	enum keep_outcome outcome;
-	mono_t ended_at; /* 0: not known */
-	char text[KEEP_TEXT_BYTES];
-};
-
-/* The child's exit status is this plus its outcome. */
-enum { CALL_EXIT = 40 };
-
-extern const struct field call_result_fields[];
-
 const struct resource_driver *driver_of(const struct resource *resource);
-
-/* Fork the child for the item's call. It waits for one byte from `gate`, which tells whether the next keeper would
- * know of it. Without that byte it does nothing. Returns its pid, or -1 with errno. */
-pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, unsigned item,
-		int gate);
-
-/* Has the last call on that item not got as far as its resource? So it counts if an earlier keeper has forked it. */
-int call_is_unprepared(unsigned item);
 
 /* A driver says that it runs an agent's start, fsck or mount now. What has failed before that never fails fast. */
 void call_try_begins(void);
@@ -214,7 +154,6 @@ void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core)
 struct memory {
 	struct keeper_core core;
 	char group[GROUP_NAME_BYTES];
-	struct known callers[KEEP_ITEMS]; /* the children that make calls */
 };
 
 /* Returns whether a former keeper has left one, or an error if that cannot be read. */
@@ -224,70 +163,15 @@ int memory_load(struct memory *memory, struct err *err);
 int memory_save(const struct memory *memory);
 int report_save(const struct keeper_core *core);
 
-/* The memory could not be saved, and yet a script is about to stop. Until a save succeeds, the next keeper takes that stop for failed. */
-void memory_outdate(const struct memory *memory);
-
-/* ---- agent_address_io.c ---- */
-
-/* RC_BUSY: this machine has the address, on another interface than lo. */
-int agent_address_probe(const char *given, struct err *err);
-
-/* Does the kernel show the address of this agent? If the agent names an interface, only that counts. */
-int agent_address_is_up(const struct resource *resource);
-
-/* S11: remove it if it does. 0: it is gone, or the agent has none. */
-int agent_address_end(const struct resource *resource, struct err *err);
-
-/* ---- stray_io.c. NOT_UNDONE: one has not stopped. ---- */
-
-/* Files that tell the halt of a stray that was seen, and has not been seen to stop. */
-#define STRAY_AGENT "stray.agent"
-#define STRAY_UNIT "stray.unit"
-
-/* Just before the start of this agent. */
-resource_call stray_stop;
-
-/* Before anything is mounted, for the servers and the known units from this agent on. */
-resource_call strays_stop_early;
-
 /* ---- fstab_io.c ---- */
 
 /* RC_CONFIG: /etc/fstab or a mount unit names what this resource mounts. No start asks, for a refusal would not help then. */
 int fstab_check(const struct keeper *keeper, const struct resource *resource, struct err *err);
 
-/* ---- pid_file_io.c ---- */
-
-/* RC_CONFIG: a link leads a pid file of this agent to a mount of its package. */
-int pid_files_validate(const struct keeper *keeper, const struct resource *resource,
-		       struct err *err);
-
-/* Before the agent pgsql is asked anything: remove its pid file if that names a process which is not its server.
- * RC_UNSUPPORTED: that has failed, and the agent must not be called. */
-int postmaster_pid_clear(const struct resource *resource, struct err *err);
-
-/* Cover the pid files in /run that name a process of another resource. Returns whether there are any. Then this process and its
- * children find them empty and cannot remove them; nor does any mount or unmount of theirs reach the machine. */
-int pid_files_hide(const struct keeper *keeper, const struct resource *agent);
-
-/* Does its monitor fail to say "stopped" only for such a file? Where there are any, it asks the monitor up to twice. */
-int pid_file_is_anothers(const struct keeper *keeper, const struct resource *agent);
-
 /* ---- route_io.c ---- */
 
 /* Of a valid address. RC_CONFIG: one of its routes would lead to something that the cluster needs. It may wait for a name server. */
 int routes_validate(const struct keeper *keeper, const struct resource *resource, struct err *err);
-
-/* ---- crash_io.c ---- */
-
-resource_call crash_record;					      /* before an agent starts */
-int crash_stop_finish(const struct resource *agent, struct err *err); /* after its stop */
-void crash_records_drop(const struct keeper_core *core);	      /* at the end of a halt */
-
-/* Returns the item of a record, whose text is then on stdin, locked until this process ends. 0: there is none. Less: unknown. */
-int crash_record_open(const char *path);
-
-/* For that text. It prints two lines: the names of package and agent. */
-enum crash_finding crash_clear(const struct keeper *keeper, unsigned item, const char *path);
 
 /* ---- probe_io.c ---- */
 

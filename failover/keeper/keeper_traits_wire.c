@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/timing_cluster.h"
+#include "failover/known_agents_wire.h"
 #include "failover/package_names_wire.h"
 
 constexpr uint32_t DRAIN_DEFAULT_MS = 90'000; /* if the stop has no timeout */
@@ -126,13 +127,6 @@ static bool address_may_defer(const struct package *package, const struct resour
 	return true;
 }
 
-static bool starts_through_daemon(const struct resource *agent)
-{
-	return package_agent_setting(agent, "VirtualDomain", "config") ||
-	       package_agent_setting(agent, "docker", "image") ||
-	       package_agent_setting(agent, "docker-compose", "dirpath");
-}
-
 static void agent_traits_set(struct keep_traits *traits, const struct package *package,
 			     const struct resource *agent)
 {
@@ -142,7 +136,7 @@ static void agent_traits_set(struct keep_traits *traits, const struct package *p
 	traits->has_roles = is_ocf && package->type == PACKAGE_PROMOTABLE;
 	/* OCF agents count on their start having ended before their stop begins. */
 	traits->start_should_finish = is_ocf && is_unknown;
-	traits->starts_by_daemon = starts_through_daemon(agent);
+	traits->starts_by_daemon = known_agent(agent)->asks_a_daemon;
 	/* An agent such as ZFS uses disks that its parameters do not name. */
 	if (!resource_use(agent).address && (is_unknown || agent->agent.is_disks_only))
 		traits->may_store = true;

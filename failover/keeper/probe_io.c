@@ -11,7 +11,7 @@
 
 #include "failover/client/device_name_io.h"
 #include "failover/client/permit_io.h"
-#include "failover/keeper/keeper.h"
+#include "failover/keeper/agent.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/unit.h"
 #include "host/device.h"
@@ -68,22 +68,37 @@ static int group_probe(const struct resource_use *use, struct err *err)
 		       "volume group %s is active", use->group);
 }
 
+/* Returns the enum agent_state. It changes the environment. */
+static int server_monitor(const struct keeper *keeper, const struct resource *resource)
+{
+	constexpr uint32_t MONITOR_LIMIT_MS = 4000;
+	struct agent agent;
+	struct err ignored;
+
+	if (program_environment(keeper, &ignored))
+		return STATE_FAILED;
+	agent_prepare(&agent, keeper, resource);
+	agent.monitor_limit_ms = MONITOR_LIMIT_MS;
+	if (agent_settings_check(keeper, &agent, &ignored))
+		return STATE_FAILED;
+	return agent_monitor(&agent, 0, &ignored);
+}
+
 /* In a child, so that no agent gets the parameters of another. */
 static int server_probe(const struct keeper *keeper, const struct resource *agent, struct err *err)
 {
-	enum { MONITOR_MS = 4000 };
 	const pid_t pid = fork();
 	int status = SIGKILL;
 
 	if (pid == 0)
-		_exit(program_environment(keeper, err)
-			      ? AGENT_AILS
-			      : (int)agent_probe(keeper, agent, MONITOR_MS));
+		_exit(server_monitor(keeper, agent));
 	if (pid > 0)
 		waitpid(pid, &status, 0);
-	if (status == W_EXITCODE(AGENT_ABSENT, 0))
+	const enum agent_state state = WIFEXITED(status) ? WEXITSTATUS(status) : STATE_FAILED;
+
+	if (agent_state_is_absent(state))
 		return 0;
-	if (status == W_EXITCODE(AGENT_RUNS, 0))
+	if (agent_state_is_running(state))
 		return err_set(err, RC_BUSY,
 			       "stop it there, and its unit with systemctl disable --now; if it is "
 			       "another package's, give each its own pid file",

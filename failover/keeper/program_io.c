@@ -10,16 +10,14 @@
 #include <unistd.h>
 
 #include "base/path.h"
-#include "failover/client/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
-#include "host/fuse.h"
 #include "host/program.h"
 #include "lockd/client/commands_io.h"
 
-enum { LOOK_MAX_MS = 50, STUCK_MS = 5000 };
+enum { LOOK_MAX_MS = 50 };
 
 static const char *device_of(const struct resource *resource)
 {
@@ -122,18 +120,12 @@ int program_is_away(const struct keeper *keeper, const char *path)
 
 int program_await_end(const char *group, int kills, mono_t until)
 {
-	const mono_t stuck_at = awake_after(STUCK_MS);
-
 	for (int64_t ms = 1; !group_close(group); ms += ms < LOOK_MAX_MS) {
-		if (!kills && ms == LOOK_MAX_MS)
-			log_await();
-		if (mono_reached(awake_now(), until))
+		if (mono_reached(clock_now(), until))
 			return 0;
 		lockd_commands_tidy(group);
 		if (kills)
 			group_kill(group);
-		if (kills && mono_reached(awake_now(), stuck_at) && fuse_abort_waiting())
-			keeper_say("has cut off FUSE file systems that do not answer");
 		clock_sleep_until(mono_add_ms(clock_now(), ms));
 	}
 	return 1;
@@ -144,21 +136,6 @@ static int is_among(const char *word, const char *const *words)
 	while (*words && strcmp(word, *words) != 0)
 		words++;
 	return *words != NULL;
-}
-
-int program_is_true(const char *value)
-{
-	static const char *const words[] = { "yes",  "true", "1",  "YES", "TRUE",
-					     "True", "ja",   "on", "ON",  NULL };
-
-	return value && is_among(value, words);
-}
-
-int program_has_restart_policy(const char *options)
-{
-	const char *at = strstr(options, "--restart=") ?: strstr(options, "--restart ");
-
-	return at && strncmp(at + strlen("--restart="), "no", 2) != 0;
 }
 
 static const char between[] = " \t\"';&|()";

@@ -19,6 +19,8 @@ struct keeper {
 	unsigned self;
 	int is_successor;	   /* of a former keeper of this copy */
 	int may_wait;		   /* in a call: it is a stop that has begun without haste */
+	bool is_forced;		   /* in a stop: the processes of the resource have been killed */
+	bool is_promoted;	   /* in a monitor: the resource must be promoted */
 	struct keeper_order order; /* the newest */
 	const char *folder;	   /* of the package, under /run */
 	/* Its control group. Services and scripts have theirs inside it, and the keeper is outside. */
@@ -29,34 +31,26 @@ typedef int resource_call(const struct keeper *keeper, const struct resource *re
 			  struct err *err);
 
 struct resource_driver {
-	/* What must be proven of a former copy before the start: enum proven. */
+	/* What must be proven of the previous instance before the start: enum proven. */
 	unsigned (*needs)(const struct keeper *keeper, const struct resource *resource);
 	/* Optional: the same for what a stop has left, if that can be more. It must not wait. */
 	unsigned (*needs_now)(const struct keeper *keeper, const struct resource *resource);
 	resource_call *validate; /* could it start on this machine? It changes nothing. */
 	resource_call *start;
-	resource_call *check; /* 0: it is there, and well */
+	resource_call *check; /* 0: it runs, and is well. A script has no monitor. */
 	resource_call *stop;  /* 0: it is gone, or never was there */
-	/* The rest may be NULL. */
-	int (*glance)(const char *name); /* 1: it looks well, which spares most checks */
-	resource_call *defer;		 /* later resources are about to start ahead of this one */
-	resource_call *detach;		 /* from now on it must last without any daemon */
-	resource_call *attach;		 /* the way back, after `check` */
-	/* Before the package starts, at its first resource of this kind: end all of the kind that run already. */
-	resource_call *strays_end;
-	resource_call *
-		kill; /* what it runs outside the package's control group; without waiting for its end */
-	resource_call *start_begin; /* before each start, outside its control group */
-	resource_call *stop_begin;  /* before each stop; its result is ignored */
-	resource_call *stop_force;  /* likewise, but only once its processes are killed */
-	resource_call *
-		stop_hung; /* instead of `stop`, once a stop has hung and its processes are killed */
-	resource_call *stop_finish; /* once it has stopped, before its processes are killed */
-	resource_call
-		*stop_end; /* once it has stopped and its processes are gone: end what is left */
+	/* Optional, for a promotable package. */
+	resource_call *promote, *demote;
+	/* Optional: SIGKILL for what runs outside the package's control group. It does not wait. */
+	resource_call *kill;
 };
 
 extern const struct resource_driver volumes_driver, file_system_driver, address_driver;
+
+/* Only an address depends on the daemons, because its lifetime is renewed with the lease. */
+resource_call address_defer; /* later resources are about to start ahead of the address */
+resource_call
+	address_detach; /* from now on the address lasts without any daemon; a start undoes it */
 
 /* The next step of an error. The log itself leaves it out. */
 #define SEE_LOG "see the package's log"
@@ -87,16 +81,10 @@ int hold_descriptor(void);
 /* `why` says what it waits for, or how it was lost. */
 enum hold_state hold_look(struct err *why);
 
-/* Has lockd seen the lease end? Then it ends the package, even if a renewal follows. */
-int hold_is_ending(void);
-
 /* Does lockd stop? The lock is still good, and lockd waits for it. */
 int hold_is_recalled(void);
 
-/* Has lockd begun to kill the package's control group, as far as hold_look() has seen? */
-int hold_is_doomed(void);
-
-/* Would hold_look() find out one of these three now? The descriptor may not tell, so ask in each turn. */
+/* Has lockd sent something that hold_look() has not read? Ask before a death counts as a failure. */
 int hold_has_news(void);
 
 /* Is there a guarded disk that cannot reserve? That is known once the lock is held. */

@@ -377,8 +377,7 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 
 /* Stop each unit, from this resource on, that is in use or has a part in use. A start would adopt that, with the files that it
  * has open below a mount point. */
-static int units_clear(const struct keeper *keeper, const struct resource *from, int are_strays,
-		       struct err *err)
+static int units_clear(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
 	if (permits_withdraw(keeper, from, err))
 		return err->rc;
@@ -392,9 +391,6 @@ static int units_clear(const struct keeper *keeper, const struct resource *from,
 		if (err->rc == RC_BUSY)
 			keeper_say("unit %s: %s before its turn, and is stopped", from->name,
 				   err->text);
-		if (are_strays && keeper_file_put(keeper->package->name, STRAY_UNIT, from->name))
-			return err_set(err, RC_INTERNAL, "make room in /run",
-				       "unit %.100s: runs already", from->name);
 		if (alone_stop(keeper, from, err))
 			return err->rc;
 	}
@@ -407,30 +403,6 @@ static int leftovers_tell(const struct keeper *keeper, const struct resource *fr
 	for (; from < resources_end(keeper); from++)
 		if (from->kind == RESOURCE_UNIT && undo_check(from->name, err))
 			return err->rc;
-	return 0;
-}
-
-/* Any unit may be pulled in before its turn. So all are validated and watched before the package touches anything: an enabled
- * one is the machine's. The package may start here, so somebody has cleared up what its last stop has left. */
-static int units_prepare(const struct keeper *keeper, const struct resource *from, struct err *err)
-{
-	char path[PATH_MAX];
-	struct err why;
-
-	for (const struct resource *it = from; it < resources_end(keeper); it++) {
-		if (it->kind != RESOURCE_UNIT)
-			continue;
-		if (keeper_lacks(keeper->package->name, STRAY_UNIT))
-			undo_forget(it->name);
-		if (unit_validate(keeper, it, &why) || unit_rings_check(keeper, it, &why) ||
-		    undo_watch(keeper, it->name, 0, &why))
-			return err_set(err, why.rc, why.next, "unit %.100s: %s", it->name,
-				       why.text);
-	}
-	/* S11: one that does not stop here must not start elsewhere. If this call is cut short, the file tells the halt. */
-	if (units_clear(keeper, from, 1, err) || leftovers_tell(keeper, from, err))
-		return err->rc = NOT_UNDONE;
-	unlink(keeper_path(path, keeper->package->name, STRAY_UNIT));
 	return 0;
 }
 
@@ -461,7 +433,7 @@ static int unit_stop(const struct keeper *keeper, const struct resource *unit, s
 			watch_renew(keeper, it);
 	later_watch(keeper, unit);
 	return permits_withdraw(keeper, unit, err) ?: alone_stop(keeper, unit, err)
-		       ?: units_clear(keeper, unit + 1, 0, err) ?: agents_units_clear(keeper, unit, err) ?: leftovers_tell(keeper, unit, err);
+		       ?: units_clear(keeper, unit + 1, err) ?: agents_units_clear(keeper, unit, err) ?: leftovers_tell(keeper, unit, err);
 }
 
 const struct resource_driver unit_driver = {
@@ -469,8 +441,6 @@ const struct resource_driver unit_driver = {
 	.validate = unit_validate,
 	.start = unit_start,
 	.check = unit_check,
-	.glance = unit_is_seen_active,
 	.stop = unit_stop,
-	.strays_end = units_prepare,
 	.kill = unit_kill,
 };

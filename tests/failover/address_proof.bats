@@ -29,19 +29,6 @@ ip=10.13.1.50
 	lacks b $ip
 }
 
-@test "cmmodnet leaves an address to a member that the LAN does not reach" {
-	cluster 2 --set 'MEMBER_TIMEOUT 3s'
-	on a cmmodnet -a -i $ip 10.13.1.0
-	nodes unplug a 1
-	run -1 on b cmmodnet -a -i $ip 10.13.1.0
-	[[ $output == *"is in use by a"* ]]
-	lacks b $ip
-	# As a detached package leaves it.
-	on a ip address add 10.13.1.51/32 dev eth1 metric 104104
-	run -1 on b cmmodnet -a -i 10.13.1.51 10.13.1.0
-	[[ $output == *"is in use by a"* ]]
-}
-
 @test "S1: cmmodnet adds nothing while a member does not tell whether it has the address" {
 	cluster 2 --set 'MEMBER_TIMEOUT 30s'
 	nodes signal STOP a clusterd
@@ -70,24 +57,6 @@ ip=10.13.1.50
 	has b $ip forever
 	nodes is a '.nodes[1].proof.addresses == null'
 	lacks a $ip
-}
-
-@test "S5: a removal that is killed at any of its requests leaves nothing that a halt would miss" {
-	local turns=/run/holdfast/clusterd.sock.turns
-	cluster 2 --guard --set 'NO_QUORUM_POLICY freeze' --set 'MEMBER_TIMEOUT 5s'
-	for request in 1 2; do
-		on b cmmodnet -a -i 10.13.1.5$request 10.13.1.0
-		run ! on b strace -o /dev/null -P $turns -e inject=openat:signal=KILL:when=$request cmmodnet -r -i 10.13.1.5$request 10.13.1.0
-	done
-	on b cmmodnet -a -i 10.13.1.53 10.13.1.0
-	nodes signal STOP b clusterd
-	run ! on b timeout 1.5 cmmodnet -r -i 10.13.1.53 10.13.1.0
-	nodes signal CONT b clusterd
-	beats_pass b 2
-	nodes restart b clusterd
-	await b .quorate
-	on b cmhaltnode -f
-	for last in 51 52 53; do lacks b 10.13.1.$last; done
 }
 
 @test "a package does not take its address from a member that the LAN does not reach" {
@@ -142,39 +111,6 @@ ip=10.13.1.50
 	run -1 on a env SG_PACKAGE_NAME=web cmmodnet -a -i $ip 10.13.1.0
 	[[ $output == *'is halted here'* ]]
 	lacks a $ip
-}
-
-@test "S5: nor for one that is still stopping, or has failed" {
-	local ask=$HOLDFAST_BUILD/tests/keeper_ask
-	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
-	on a holdfast package add slow --set auto_run=no -- sh -c 'trap "" TERM; : >/run/deaf; exec sleep 900'
-	on a cmhaltcl -f
-	on a "$ask" start slow running by_hand=1 <"$NODES/a/state/packages/slow.conf"
-	printf '%s\n' 'package_name brief' 'node_name a' 'external_script /bin/false' | on a "$ask" start brief running by_hand=1
-	eventually on a test -e /run/deaf
-	on a "$ask" tell slow halted by_hand=1
-	on a "$ask" await slow 'halting*'
-	on a "$ask" await brief 'halted*'
-	for name in slow brief; do
-		run -1 on a env SG_PACKAGE_NAME=$name cmmodnet -a -i $ip 10.13.1.0
-		[[ $output == *'is halted here'* ]]
-	done
-	lacks a $ip
-}
-
-@test "cmmodnet adds nothing on a node that has missed changes of packages" {
-	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
-	on b cmhaltnode -f
-	nodes stop b packaged clusterd
-	on b sh -ec 'cd /var/lib; cp -a holdfast /run/kept; mount -t tmpfs -o size=4m small holdfast; cp -a /run/kept/. holdfast; rm holdfast/machine'
-	nodes start b clusterd packaged
-	eventually on b cmrunnode
-	members a b
-	run ! on b dd if=/dev/zero of=/var/lib/holdfast/fill
-	on a holdfast package add web --node a --address $ip --set auto_run=no
-	await b '.quorate and .replicas == ["a"]'
-	run -1 on b cmmodnet -a -i $ip 10.13.1.0
-	[[ $output == *'lacks the log'* ]]
 }
 
 @test "of two that add an address at once, the later one gives it up" {
@@ -241,53 +177,6 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	[ -n "$(on b ip address show to $ip)" ]
 }
 
-@test "but not once another has taken it, nor if another had it first" {
-	cluster 2 --packages
-	on a holdfast package add first --node a --address 10.13.1.52
-	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || for n in 0 1 2; do cmmodnet -a -i 10.13.1.5\$n 10.13.1.0; done" >script
-	chmod 755 script
-	on a holdfast package add old --node a --set "external_script=$PWD/script"
-	# The notes are put back, as if cmmodnet had been killed before its last step.
-	for n in 0 1; do on a cmmodnet -r -i 10.13.1.5$n 10.13.1.0; done
-	[ ! -e "$NODES/a/run/packages/old/added.$ip" ]
-	touch "$NODES"/a/run/packages/old/added.10.13.1.5{0,1}
-	on a holdfast package add web --node a --address 10.13.1.50
-	on a cmmodnet -a -i 10.13.1.51 10.13.1.0
-	on a holdfast package stop old
-	for n in 0 1 2; do has a 10.13.1.5$n; done
-}
-
-@test "S5: a halt finds an address without a lifetime on an interface that was renamed" {
-	cluster 2 --guard --set 'NO_QUORUM_POLICY freeze'
-	on a cmmodnet -a -i $ip 10.13.1.0
-	on a ip -batch - <<<$'link set eth1 down\nlink set eth1 name pub'
-	on a cmhaltnode -f
-	lacks a $ip
-}
-
-@test "S11: a slow removal does not take the note of a script that adds the address anew" {
-	cluster 2 --packages
-	on a holdfast package add db --node a -- sleep 900
-	on a env SG_PACKAGE_NAME=db cmmodnet -a -i $ip 10.13.1.0
-	on a strace -o /dev/null -P /run/holdfast/packages/db/added.$ip -e inject=unlink,unlinkat:delay_enter=1s \
-		cmmodnet -r -i $ip 10.13.1.0 3>&- &
-	eventually lacks a $ip
-	on a env SG_PACKAGE_NAME=db cmmodnet -a -i $ip 10.13.1.0
-	wait $! || true
-	on a holdfast package stop db
-	lacks a $ip
-}
-
-@test "without that lock a script adds no address, but removes one" {
-	cluster 2 --packages
-	on a holdfast package add db --node a -- sleep 900
-	on a env SG_PACKAGE_NAME=db cmmodnet -a -i $ip 10.13.1.0
-	ln -sf nowhere "$NODES"/a/run/*.owners
-	on a cmmodnet -r -i $ip 10.13.1.0
-	run ! on a env SG_PACKAGE_NAME=db cmmodnet -a -i $ip 10.13.1.0
-	lacks a $ip
-}
-
 # The service of a package of many copies calls cmmodnet whenever the test says so.
 leads() { echo >"lead.$1"; }
 
@@ -314,37 +203,4 @@ leads() { echo >"lead.$1"; }
 	leads b
 	eventually grep -x 'b 124' story
 	lacks b $ip
-}
-
-@test "S5: a copy that runs by hand adds none" {
-	cluster 2 --packages
-	on a holdfast package add many --set package_type=multi_node -- sleep 900
-	on a cmhaltcl -f
-	on a holdfast package break-glass -y many </dev/null
-	run -1 on a env SG_PACKAGE_NAME=many cmmodnet -a -i $ip 10.13.1.0
-	[[ $output == *'another copy may have the address'* ]]
-	lacks a $ip
-}
-
-@test "S5: an address does not come later if its cmmodnet was killed while it waited for a lease" {
-	cluster 2 --set 'MEMBER_TIMEOUT 3s'
-	on a cmhaltnode
-	on a setsid -f cmmodnet -a -i $ip 10.13.1.0 &>/dev/null 3>&-
-	eventually compgen -G "$NODES/a/run/*.addresses/*$ip"
-	on a pkill -KILL -x cmmodnet
-	on a cmrunnode
-	on a cmmodnet -a -i 10.13.1.51 10.13.1.0
-	nodes restart a clusterd
-	on a cmmodnet -a -i 10.13.1.52 10.13.1.0
-	has a 10.13.1.51
-	lacks a $ip
-}
-
-@test "S1: a file that clusterd cannot accept fails the command with its cause" {
-	cluster 2
-	on a cmmodnet -a -i 10.13.1.51 10.13.1.0
-	mkdir "$(compgen -G "$NODES/a/run/*.addresses")/$ip"
-	run -1 on a cmmodnet -a -i $ip 10.13.1.0
-	[[ $output == *'Is a directory'* ]]
-	lacks a $ip
 }

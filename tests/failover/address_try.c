@@ -18,10 +18,10 @@ int main(int argc, char **argv)
 	const struct {
 		const char *name;
 		resource_call *call;
-	} calls[] = { { "start", address_driver.start },  { "by-hand", address_driver.start },
-		      { "check", address_driver.check },  { "stop", address_driver.stop },
-		      { "defer", address_driver.defer },  { "detach", address_driver.detach },
-		      { "attach", address_driver.attach } };
+	} calls[] = { { "start", address_driver.start }, { "by-hand", address_driver.start },
+		      { "check", address_driver.check }, { "stop", address_driver.stop },
+		      { "defer", address_defer },	 { "detach", address_detach },
+		      { "attach", address_driver.start } };
 	struct package_setting routes[PACKAGE_LIST_MAX];
 	struct resource resource = { .kind = RESOURCE_ADDRESS, .settings = routes };
 	struct err err = { .text = "no such call" };

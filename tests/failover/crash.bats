@@ -20,8 +20,6 @@ flag_add() {
 		#!/bin/sh
 		flag=/etc/holdfast/$SG_PACKAGE
 		echo "$1" >>"/run/asked.$SG_PACKAGE"
-		rm "/etc/holdfast/hang.$SG_PACKAGE" 2>/dev/null && exec sleep 901
-		[ "$1" != start ] || ! pgrep -xf 'sleep 901' || exit 1
 		if [ -e "/etc/holdfast/blind.$SG_PACKAGE" ]; then
 			case $1 in start | monitor) exit 5 ;; *) exit 0 ;; esac
 		fi
@@ -44,14 +42,6 @@ is_untold() { ! is_told; }
 	run ! on a holdfast package start own
 	lacks a own
 	run ! grep 'resets itself' "$NODES/log"
-}
-
-@test "S5: the record of an agent outlasts a halt with leftovers" {
-	cluster 2 --packages --watchdog 60
-	printf '%s\n' '#!/bin/sh' "[ \$1 != stop ]" | install /dev/stdin script
-	flag_add own --set agent_after_crash=stop --node a --set "external_script=$PWD/script"
-	run ! on a holdfast package stop own
-	on a sh -c 'ls /var/lib/holdfast/packages/*.started'
 }
 
 @test "S5: the next boot stops an agent that is known to act locally, and tells of any other" {
@@ -84,24 +74,10 @@ is_untold() { ! is_told; }
 	# A record of the same boot is no crash.
 	run -11 on b holdfast-keeper --after-crash "$(on b sh -c 'grep -l symlink /var/lib/holdfast/packages/*.started')"
 	has b link
-}
-
-@test "a start ends the look after a crash, and does not wait for it" {
-	cluster 2 --packages --bmc --watchdog 60 --set 'POWER_ON_AFTER_FENCE no' --set 'MEMBER_TIMEOUT 5s'
-	flag_add job --set agent_after_crash=stop --set agent_monitor_timeout=900
-	nodes power off a
-	touch "$NODES/a/etc/hang.job"
-	await b '.lost == []'
-	eventually has b job
-	nodes power on a
-	eventually on a pgrep -xf 'sleep 901'
-	eventually on b holdfast package move --preview job a
-	on a sh -c 'cp /var/lib/holdfast/packages/*.started /run/record'
-	on b holdfast package move -t 90 job a
-	# Nor does a later look stop a copy that has no record.
-	on a sh -c 'rm /var/lib/holdfast/packages/*.started'
-	run -12 on a holdfast-keeper --after-crash /run/record
-	has a job
+	# Nor is an instance stopped that runs without a record.
+	on b sh -c 'mv $(grep -l symlink /var/lib/holdfast/packages/*.started) /run/record'
+	run -12 on b holdfast-keeper --after-crash /run/record
+	has b link
 }
 
 @test "S1: a record that cannot be locked bars the start, and status tells of an agent whose package is gone" {

@@ -17,6 +17,7 @@
 #include <cmocka.h>
 
 #include "failover/client/added_io.h"
+#include "failover/keeper/agent.h"
 #include "failover/keeper/call_io.h"
 #include "failover/keeper/dependants_io.h"
 #include "failover/keeper/storage.h"
@@ -151,10 +152,6 @@ void keeper_say(const char *, ...)
 {
 }
 
-void podman_container_end(const struct keeper *, const struct resource *)
-{
-}
-
 void orphans_end(int)
 {
 }
@@ -171,7 +168,7 @@ int added_remove(const char *, struct err *err)
 	return err->rc = removal_rc;
 }
 
-int pid_files_hide(const struct keeper *, const struct resource *)
+int agents_units_stop(const struct keeper *, struct err *)
 {
 	return 0;
 }
@@ -200,12 +197,11 @@ static int call_count(const struct keeper *, const struct resource *, struct err
 	return 0;
 }
 
-resource_call agent_promote __attribute__((alias("call_count")));
-resource_call agent_demote __attribute__((alias("call_count")));
-resource_call agent_check_promoted __attribute__((alias("call_count")));
+resource_call address_defer __attribute__((alias("call_count")));
+resource_call address_detach __attribute__((alias("call_count")));
 
 const struct resource_driver agent_driver = {
-	.needs = program_needs, .start = call_count, .stop = call_count, .detach = call_count
+	.needs = program_needs, .start = call_count, .stop = call_count, .promote = call_count
 };
 const struct resource_driver unit_driver = { .kill = call_count };
 const struct resource_driver address_driver, file_system_driver, script_driver, service_driver,
@@ -255,7 +251,7 @@ static void without_room_nothing_is_detached_or_promoted(void **)
 	assert_int_equal(seen->calls, 0);
 	assert_int_equal(outcome_of(1, CALL_DETACH, 1), OUTCOME_DONE);
 	assert_int_equal(outcome_of(1, CALL_STOP, 0), OUTCOME_DONE);
-	assert_int_equal(seen->calls, 2);
+	assert_int_equal(seen->calls, 1);
 }
 
 static int awaits_lease(enum keep_call call)
