@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lapse_io.c - notices that a floating address was missing during a call; see docs/internals/takeover.md. Caller: loop_io.c.
+ * lapse_io.c - notices that a floating address was missing during the call of a program; see
+ * docs/internals/takeover.md. Caller: loop_io.c.
  *
- * The kernel tells when it got each address. So a lapse shows even after the address is back, and without clusterd.
+ * The kernel reports when it got each address. So a lapse shows even after the address is back, and
+ * without asking clusterd.
  */
 #include "base/timing_cluster.h"
 #include "failover/client/address_io.h"
@@ -11,27 +13,27 @@
 
 static struct {
 	struct address_watch watch;
-	int is_waiting;
+	bool is_waiting; /* the call has not begun, because an address is missing */
 } items[KEEP_ITEMS];
 
-/* No lapse outlasts a lease. An address that does is broken, and nothing waits for it. */
-static int is_lapse(const struct keeper *keeper, unsigned missing)
+/* Is it worth waiting for the addresses that are missing now? No lapse outlasts a lease. An address
+ * that stays away longer is broken, and no later call waits for it. */
+static bool is_lapse(const struct keeper *keeper, unsigned missing_count)
 {
-	static unsigned broken;
-	static mono_t until; /* 0: no other is missing */
+	static unsigned broken_count;
+	static mono_t until; /* 0: only broken addresses are missing */
 
-	/* MEMBER_TIMEOUT may have been raised since the keeper has read it. */
-	if (!until.ns && missing > broken)
+	if (!until.ns && missing_count > broken_count)
 		until = address_patience_end(timing_lease_ms(keeper->conf->member_ms));
-	if (missing > broken && mono_before(clock_now(), until))
-		return 1;
-	broken = missing;
-	until.ns = 0;
-	return 0;
+	if (missing_count > broken_count && mono_before(clock_now(), until))
+		return true;
+	broken_count = missing_count;
+	until = (mono_t){};
+	return false;
 }
 
-/* A halt waits for nothing. */
-static int is_watched(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
+/* A halt waits for no address, and pre-scripts and storage need none. */
+static bool is_watched(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
 {
 	return item && core->items[item].call && !keeper->order.is_by_hand &&
 	       core->run.phase != COPY_HALTING &&
@@ -41,7 +43,7 @@ static int is_watched(const struct keeper *keeper, const struct keeper_core *cor
 void lapse_forget(unsigned item)
 {
 	items[item].watch.count = 0;
-	items[item].is_waiting = 0;
+	items[item].is_waiting = false;
 }
 
 int lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
@@ -55,13 +57,11 @@ int lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, 
 enum keep_lapse lapse_look(const struct keeper *keeper, const struct keeper_core *core,
 			   unsigned item)
 {
-	const enum resource_kind kind = keeper->package->resources[item - 1].kind;
-
 	if (!is_watched(keeper, core, item))
 		return LAPSE_NONE;
 	if (items[item].is_waiting)
 		return LAPSE_AWAITED;
-	if ((kind == RESOURCE_AGENT || kind == RESOURCE_UNIT) &&
+	if (core->traits[item].is_external &&
 	    address_watch_has_lapse(&items[item].watch, keeper->package))
 		return LAPSE_IN_CALL;
 	return LAPSE_NONE;

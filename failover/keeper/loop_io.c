@@ -304,7 +304,10 @@ static bool bell_has_rung(void)
 	char bytes[256];
 	const ssize_t count = read(fds[FD_BELL].fd, bytes, sizeof bytes);
 
-	return count > 0 && memchr(bytes, BELL_RING, (size_t)count);
+	for (ssize_t i = 0; i < count; i++)
+		if (bytes[i] != BELL_PING)
+			return true;
+	return false;
 }
 
 static void order_take(void)

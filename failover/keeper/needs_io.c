@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * needs_io.c - finds out whether a resource lies on the guarded disks, though any disk or server may hang; see storage.h.
+ * needs_io.c - asks whether a resource lies on the guarded disks, with a timeout; see storage.h.
  *
- * Callers: the `needs` of the drivers. The keeper itself calls those, and it must stay free to stop its package.
- * So a child asks, and is given up in time. That time is for all resources together, or packaged would take the keeper
- * for hung. When the lease has ended there is no time for that.
+ * Callers: the `needs` of the drivers. Those run in the keeper itself, which must stay free to stop
+ * its package while a disk or a file server hangs. So a child process asks. One timeout covers all
+ * resources together, or packaged would take the keeper for hung. Without an answer the resource
+ * counts as not guarded, which is the safe side.
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -18,14 +19,15 @@
 
 enum { NEEDS_MS = 10000 };
 
-/* The child may stay in the kernel. So it holds nothing of the keeper's: packaged must see when that ends. */
+/* The child may hang in the kernel. So it closes the keeper's descriptors, by which packaged sees
+ * the keeper end. */
 static pid_t child_ask(const struct keeper *keeper, const struct resource *resource,
 		       storage_question *is_guarded, int answer)
 {
 	const pid_t pid = fork();
 	char byte;
 
-	/* Both do it, for the kill may come before the child has run. */
+	/* Parent and child both set the group, because the kill may come before the child runs. */
 	if (pid > 0)
 		setpgid(pid, pid);
 	if (pid)
@@ -41,7 +43,8 @@ static pid_t child_ask(const struct keeper *keeper, const struct resource *resou
 int storage_is_guarded_in_time(const struct keeper *keeper, const struct resource *resource,
 			       const char *name, storage_question *is_guarded)
 {
-	static int has_hung, left_ms = NEEDS_MS;
+	static bool has_hung;
+	static int left_ms = NEEDS_MS;
 	const mono_t until = mono_add_ms(clock_now(), left_ms);
 	struct pollfd answer = { .events = POLLIN };
 	char byte = 0;
