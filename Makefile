@@ -546,7 +546,8 @@ $(LOCKD_UNIT_FILE): lockd/daemon/lockd.service.in FORCE
 $(FENCE_TEST_UNITS): $(B)/%: cli/fence/%.in FORCE
 
 NODE_UNITS := $(B)/clusterd.service $(B)/packaged.service $(B)/holdfast-handover.service $(B)/holdfast-pre.target \
-	$(B)/holdfast-revive@.service
+	$(B)/holdfast-revive@.service $(B)/run-holdfast.mount
+$(B)/run-holdfast.mount: watchdog/run-holdfast.mount.in FORCE
 $(B)/holdfast-revive@.service: lockd/daemon/holdfast-revive@.service.in FORCE
 $(B)/packaged.service: failover/daemon/packaged.service.in FORCE
 $(B)/holdfast-handover.service: failover/daemon/holdfast-handover.service.in FORCE
@@ -585,7 +586,7 @@ stage: run-all $(GENERATED)
 	$(Q)cp -RP --preserve=mode $(COMPAT) $(STAGE)$(LIBEXECDIR)/holdfast
 	$(Q)sed -i '/^SGSBIN=/s|/usr/bin|$(BINDIR)|' $(STAGE)$(LIBEXECDIR)/holdfast/compat/cmcluster.conf
 	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd $(B)/bin/packaged
-	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer %.target,$(GENERATED))
+	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer %.target %.mount,$(GENERATED))
 	$(Q)$(foreach s,libpod machine session,$(INSTALL) -m 644 failover/daemon/scope.conf $(STAGE)$(UNITDIR)/$s-.scope.d/holdfast.conf &&) :
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/holdfast/devices $(DEVICES)
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(LIBDIR) $(SDK_STATIC) $(WATCHDOG_STATIC)

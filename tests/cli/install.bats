@@ -107,7 +107,7 @@ check_agent() {
 	for file in sbin/fence_ipmi sbin/fence_testing sbin/lockd bin/holdfast \
 		bin/cmviewcl share/man/man8/cmviewcl.8 \
 		libexec/holdfast/holdfast-iscsi \
-		sbin/clusterd lib/systemd/system/{clusterd.service,holdfast-handover.service,holdfast-pre.target,holdfast-revive@.service,{libpod,machine,session}-.scope.d/holdfast.conf} \
+		sbin/clusterd lib/systemd/system/{clusterd.service,holdfast-handover.service,holdfast-pre.target,run-holdfast.mount,holdfast-revive@.service,{libpod,machine,session}-.scope.d/holdfast.conf} \
 		lib/libholdfast-agent.a lib/libholdfast-agent.so lib/libholdfast-agent.so.0 \
 		lib/pkgconfig/holdfast-agent.pc \
 		lib/libholdfast-watchdog.a lib/libholdfast-watchdog.so \

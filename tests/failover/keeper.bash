@@ -73,9 +73,6 @@ keeper_kill() {
 
 call_pid() { inside pgrep -P "$(keeper_pid)" -x holdfast-call; }
 
-# call_has_ended PID
-call_has_ended() { ! inside grep -qs holdfast "/proc/$1/cmdline"; }
-
 # The keeper makes that call again.
 call_kill() { inside kill -KILL "$(call_pid)"; }
 

@@ -515,22 +515,6 @@ start_ends() {
 	trace_is 'slow start,slow stop'
 }
 
-@test "the time without a keeper does not count towards halt_script_timeout" {
-	script first
-	script second '[ "$1" = start ] || { kill -KILL "$(<keeper)"; touch shot; }'
-	start "external_script $T/first" "external_script $T/second" 'halt_script_timeout 3'
-	await 'running*'
-	keeper_pid >"$T/keeper"
-	ask tell halted
-	eventually test -e "$T/shot"
-	until_s=$(($(inside jq .halt_until "/run/holdfast/packages/$P/memory") / 1000000000))
-	is_over() { (($(cut -d. -f1 /proc/uptime) > until_s)); }
-	eventually is_over
-	ask adopt halted
-	await 'halted none none ended*'
-	trace_is 'first start,second start,second stop,first stop'
-}
-
 # Its stop only sends a signal. Its daemon then needs the file `saver.go` to save its data.
 hasty_start() {
 	script saver 'trap "touch told" TERM' 'echo $$ >pid' "$UNTIL_TOLD" 'touch saved'

@@ -83,6 +83,22 @@ package_starts() {
 
 package_goes() { on a holdfast package stop "$1" && on a holdfast package remove --yes "$1"; }
 
+# On these machines /run/holdfast is mounted already, so a copy of the unit serves another path.
+@test "the daemons want a tmpfs of their own, which never hides files that are there" {
+	for unit in watchdogd lockd clusterd packaged; do
+		[ "$(on a systemctl show -p Wants,After $unit | grep -c run-holdfast.mount)" = 2 ]
+	done
+	sed s,/run/holdfast,/run/twin, root/usr/local/lib/systemd/system/run-holdfast.mount \
+		>"$NODES/a/units/run-twin.mount"
+	on a install -D /dev/null /run/twin/old
+	on a systemctl start run-twin.mount
+	on a rm /run/twin/old
+	on a systemctl start run-twin.mount
+	[ "$(on a findmnt -no FSTYPE /run/twin)" = tmpfs ]
+	on a systemctl stop run-twin.mount
+	systemd_noticed_nothing
+}
+
 @test "new settings: lockd and clusterd stay active, and a service runs on" {
 	local service
 	package_starts web

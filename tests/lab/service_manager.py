@@ -7,7 +7,7 @@ SOURCE = pathlib.Path(__file__).parents[2]
 UNITS = "/lib/systemd/system"
 OURS = ("watchdog/watchdogd.service.in", "lockd/daemon/lockd.service.in", "lockd/daemon/holdfast-pre.target.in",
         "cluster/daemon/clusterd.service.in", "failover/daemon/packaged.service.in", "quorum/server/arbiterd.service.in",
-        "failover/daemon/holdfast-handover.service.in")
+        "failover/daemon/holdfast-handover.service.in", "watchdog/run-holdfast.mount.in")
 BARE = "[Unit]\nDefaultDependencies=no\n"
 
 
