@@ -178,7 +178,7 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 	on a python3 -Sc 'import socket
 for _ in range(5000): socket.socket(type=socket.SOCK_DGRAM).sendto(bytes(500), ("10.13.1.1", 9))'
 	# shellcheck disable=SC2016 # for awk
-	[ "$(on a awk 'NR > 1 { print $NF }' /proc/net/raw)" = 0 ]
+	[ "$(on a awk 'NR > 1 { print $NF }' /proc/net/raw | sort -u)" = 0 ]
 	nodes unplug b 1
 	nodes room ip link set b2 nomaster
 	interface b 0 down "eth1 has no carrier"
