@@ -26,8 +26,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_COPY_HALTED] = "the admin has halted it on $N",
 	[WHY_NOT_ENABLED] = "auto_run is off, so only the admin starts or moves it",
 	[WHY_DISABLED] = "its switching to $N is disabled",
-	[WHY_THRESHOLD] =
-		"it has failed on $N$T; to allow it there again: holdfast package start $S",
+	[WHY_THRESHOLD] = "it has failed on $N$T; to try it there now: holdfast package start $S",
 	[WHY_RESET] = "it has reset $N, and may do so again; fix the cause: holdfast package log "
 		      "-n $N $S",
 	[WHY_REFUSED] = "it could not acquire its lock on $N; see holdfast package log -n $N $S",
@@ -131,7 +130,7 @@ static const char *word_of(const struct plan_world *world, unsigned package,
 		return subnets_list(world->packages[package], text);
 	case 'T':
 		return world->packages[package]->failure_window_ms
-			       ? ", and is tried there again later"
+			       ? ", and will be retried there automatically"
 			       : "";
 	case 'X':
 		return world->states[reason.other].is_halted ? "the admin has halted"

@@ -161,13 +161,13 @@ static void lost_look(struct survey *survey, const json_t *node)
 		return;
 	}
 	survey_find(survey, ends_by_itself ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
-		    ends_by_itself ? "its packages are taken over when it has been fenced"
+		    ends_by_itself ? "whatever it still had is taken over when it has been fenced"
 				   : "its packages are not taken over until fencing works, or you "
 				     "confirm that it is off",
 		    ends_by_itself
 			    ? "holdfast status --watch"
 			    : "switch it off yourself, then: holdfast cluster confirm FIRST_NAME",
-		    "it was lost, and may still use its %s%s", open, why);
+		    "it was lost, and is not yet proven to have given up its %s%s", open, why);
 }
 
 /* ---- any node ---- */

@@ -108,7 +108,7 @@ alone='if a died: it is the only member'
 
 @test "a lost node shows what is unproven, and whether that ends by itself" {
 	canned "$lost"' | .nodes[1].proof = {data: "reservation"}'
-	says UNPROTECTED "$alone" 'may still use its addresses, processes' 'data by reservation'
+	says UNPROTECTED "$alone" 'given up its addresses, processes' 'data by reservation'
 	canned "$lost"' | .nodes[1].fencing = [{means: "power", failures: 0}]'
 	says UNPROTECTED "$alone" 'fencing by power is under way'
 	canned "$lost"' | .nodes[1].reset_in_ms = 17200'

@@ -114,8 +114,7 @@ refused='.cause == "privilege"'
 	# The commands find the users' socket.
 	on b cp "$HOLDFAST_BIN/holdfast" /run/holdfast-copy
 	run_as nobody b /run/holdfast-copy cluster metrics | grep quorate
-	run -4 run_as nobody b /run/holdfast-copy status
-	[ "${lines[0]}" = ' state:  UNKNOWN' ]
+	eventually run_as nobody b /run/holdfast-copy status
 }
 
 @test "a role ends when the user database no longer answers" {
@@ -123,9 +122,6 @@ refused='.cause == "privilege"'
 		--set "$(printf 'USER_NAME daemon\nUSER_HOST a\nUSER_ROLE PACKAGE_ADMIN')"
 	says .ok as daemon a pause '"node":"b","paused":false'
 	run ! grep resumes "$NODES/log"
-	on a cp "$HOLDFAST_BIN/holdfast" /run/holdfast-copy
-	run -4 run_as daemon a /run/holdfast-copy status
-	[[ $output != *'nothing could prove'* ]]
 	printf '#!/bin/sh\nexec sleep 60\n' >getent
 	chmod 755 getent
 	on a mount --bind "$PWD/getent" /usr/bin/getent

@@ -125,6 +125,7 @@ reboots() {
 	run -1 on a holdfast package add old --node a --agent lsb:handed
 	[[ $output == *'has had systemd start handed'* ]]
 	run ! on a systemctl is-active handed
+	on a holdfast package stop old
 	on a holdfast package remove --yes old
 }
 
