@@ -320,17 +320,17 @@ static void busy_report(struct free_target *target, const char *holders)
 
 int device_free(struct free_target *targets, size_t count, const struct free_options *options)
 {
-	const mono_t kill_at = mono_add_ms(clock_now(), options->grace_ms);
 	const mono_t give_up_at = mono_add_ms(clock_now(), options->limit_ms);
 	struct progress *progress = calloc(count + 1, sizeof *progress);
 	struct unmount_state state = { .options = options };
+	mono_t kill_at = MONO_NEVER;
 	bool is_busy, has_hope;
 
 	if (!progress)
 		abort();
 	for (size_t i = 0; i < count; i++)
 		targets[i].err.rc = RC_BUSY;
-	/* The first round only unmounts, and the second sends SIGTERM however late it is. */
+	/* The first round only unmounts. */
 	for (;;) {
 		is_busy = false;
 		has_hope = mono_before(clock_now(), give_up_at);
@@ -346,10 +346,14 @@ int device_free(struct free_target *targets, size_t count, const struct free_opt
 		}
 		if (!is_busy || !has_hope)
 			break;
-		if (state.signal)
-			clock_sleep_until(mono_add_ms(clock_now(), ROUND_MS));
-		state.signal = state.signal && mono_reached(clock_now(), kill_at) ? SIGKILL
-										  : SIGTERM;
+		if (!state.signal) {
+			state.signal = SIGTERM;
+			kill_at = mono_add_ms(clock_now(), options->grace_ms);
+			continue;
+		}
+		clock_sleep_until(mono_add_ms(clock_now(), ROUND_MS));
+		if (mono_reached(clock_now(), kill_at))
+			state.signal = SIGKILL;
 	}
 	free(state.places);
 	free(progress);

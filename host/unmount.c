@@ -180,7 +180,9 @@ static bool is_listed(const struct space *space, int mount_id)
 
 static bool lies_in_target(const struct scan *scan, const struct space *space, struct libmnt_fs *fs)
 {
-	while ((fs = parent_of(space, fs)))
+	/* The bound is for a table that changed while it was read, and has a cycle. */
+	for (int left = mnt_table_get_nents(space->table); left && (fs = parent_of(space, fs));
+	     left--)
 		if (is_target(scan, fs))
 			return true;
 	return false;

@@ -26,7 +26,7 @@ setup() {
 }
 
 teardown() {
-	[ -z "${frozen:-}" ] || fsfreeze --unfreeze "$frozen"
+	[ ! -e "$dir/disk4" ] || chmod 600 "$dir/disk4"
 	lockd_teardown
 	for point in point home home/user/data host/user/data host/data host; do
 		while mountpoint -q "$dir/$point"; do umount --lazy "$dir/$point" || break; done
@@ -124,23 +124,20 @@ free_on_b() {
 	logged a "$dir/point: unmounted"
 }
 
-@test "one lock disk of three hangs in the kernel: a restart waits, and keeps the command" {
-	mount "$device" point
-	cluster beta disk2 disk3 point/disk4
-	serve disk2 disk3 point/disk4
+@test "one lock disk of three hangs: a restart waits, and keeps the command" {
+	cluster beta disk2 disk3 disk4
+	serve disk2 disk3 disk4
 	timing+=(--member-timeout 10s --lease 30s)
-	daemon c 1
+	LD_PRELOAD=$HOLDFAST_BUILD/tests/held_write.so daemon c 1
 	run_on c x -- sh -c 'touch begun; exec sleep 1000' 2>run.err 3>&- &
 	others+=("$!")
 	eventually test -e begun
-	fsfreeze --freeze point
-	frozen=$dir/point
+	chmod +t disk4
 	eventually state_is c '.disks[2].state == "hangs"'
 	kill -USR1 "${pid[c]}"
 	eventually logged c 'the restart waits for a disk'
 	state_is c '.held_here == ["x"]'
-	fsfreeze --unfreeze point
-	frozen=
+	chmod 600 disk4
 	ends c 0
 	daemon c 1
 	eventually grep -q 'lockd is back, and the lock still held' run.err

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * held_write.c - for LD_PRELOAD into tgtd: storage that holds one write back, and serves all others.
+ * held_write.c - for LD_PRELOAD into tgtd or lockd: storage that holds one write back, and serves all others.
  *
  * A write to a file with the sticky bit takes that bit away and sets the owner's x bit. It waits until that is gone.
  */
