@@ -95,8 +95,6 @@ struct mounted mounted_describe(struct libmnt_fs *fs)
 	device_number_print(mnt_fs_get_devno(fs), mounted.number);
 	mounted.origin = origin_of(fs, type, mounted.number);
 	mounted.is_fuse = fnmatch("fuse*", type, 0) == 0;
-	mounted.is_anonymous = fnmatch("@(overlay|tmpfs|ramfs|hugetlbfs|fuse|fuse.*)", type,
-				       FNM_EXTMATCH) == 0;
 	/* Newer kernels leave "rw" on an ext4 that has failed, and add a word. */
 	mounted.is_writable = !has_option(fs, "ro") && !has_option(fs, "emergency_ro") &&
 			      !has_option(fs, "shutdown");

@@ -11,15 +11,12 @@
 #ifndef HOLDFAST_MOUNTED_H
 #define HOLDFAST_MOUNTED_H
 
-#include <stdio.h>
-
 #include "host/device.h"
 
 struct mounted {
 	char number[DEVICE_NUMBER_BYTES]; /* of its file system */
 	uint64_t id;			  /* of the mount */
 	bool is_writable, is_fuse;
-	bool is_anonymous; /* its source is any word; each such mount makes a new file system */
 	/* A checksum of what is mounted, never 0. It is the same when that is mounted again.
 	 * It does not tell one btrfs from another. */
 	uint64_t origin;
@@ -68,45 +65,5 @@ struct libmnt_fs *mounted_next(struct libmnt_table *table, struct libmnt_fs *pre
 	for (struct libmnt_fs *fs = nullptr; (fs = mounted_next(table, fs));)
 
 struct mounted mounted_describe(struct libmnt_fs *fs);
-
-/* ---- mounts_rows.c ---- */
-
-#define MOUNTED_SEAL "holdfast-seal"
-
-int mounted_seal_find(char *point, size_t size);
-int mounted_has_seal(const char *point);
-int mounted_is_named_volume(const char *point);
-int mounted_has_named_volume(const char *number);
-int mounted_has_namesake(const char *point);
-
-/* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS". It begins as zeros; the caller frees `line`. */
-struct mounted_row {
-	char *line, *words[5];
-	char *options, *rest; /* the line from the first OPTIONS on, and from " - " on */
-	size_t room;
-};
-
-/* Read the next row of a mount table, which may be NULL. Returns its point, decoded; NULL at the end. */
-const char *mounted_row_next(FILE *file, struct mounted_row *row);
-
-/* The number behind a name such as " shared:" or " master:"; 0: there is none. */
-long mounted_row_field(const struct mounted_row *row, const char *name);
-
-int mounted_row_is_seal(const struct mounted_row *row);
-
-/* Decode "\040" and the like in a field of the mount table. */
-void mounted_path_decode(char *text);
-
-/* Is it an overlay with a layer in this folder, by the paths that it was given? `rest`: " - TYPE SOURCE OPTIONS". */
-int mounted_has_layer(const char *rest, const char *folder);
-
-/* The origin, from fields of the mount table. `rest`: " - TYPE SOURCE OPTIONS". */
-uint64_t mounted_origin(const char *number, const char *root, const char *rest);
-
-/* An earlier version has noted only the lower half. */
-int mounted_origin_is(uint64_t found, uint64_t noted);
-
-/* btrfs shows a number of its own instead of the device's. `rest`: " - TYPE SOURCE OPTIONS". Returns 0 for other types. */
-int mounted_btrfs_device(const char *rest, char number[DEVICE_NUMBER_BYTES]);
 
 #endif

@@ -4,7 +4,6 @@
  */
 #include "host/process.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -52,52 +51,6 @@ static int look_once(pid_t pid, struct process *process)
 int process_look(pid_t pid, struct process *process)
 {
 	return look_once(pid, process) == 0 ? 0 : look_once(pid, process);
-}
-
-/* Who holds this thread after its SIGKILL; 0: nobody. That signal has ended every stop but the one at the exit.
- * The tracer of another stop may be innocent: any process can make its parent its tracer. */
-static pid_t holder_of(pid_t thread)
-{
-	struct process process;
-	char path[64], line[256];
-	long tracer = 0;
-	FILE *file;
-
-	snprintf(path, sizeof path, "/proc/%d/status", (int)thread);
-	file = fopen(path, "re");
-	if (!file)
-		return 0;
-	while (fgets(line, sizeof line, file)) {
-		if (strncmp(line, "TracerPid:", 10) == 0)
-			tracer = strtol(line + 10, NULL, 10);
-	}
-	fclose(file);
-	return tracer > 1 && process_look(thread, &process) == 0 && process.state == 't'
-		       ? (pid_t)tracer
-		       : 0;
-}
-
-pid_t process_tracers_kill(pid_t pid)
-{
-	enum { CHAIN_MAX = 8 }; /* a tracer may be held too */
-	const struct dirent *entry;
-	pid_t last = 0;
-	char path[64];
-	DIR *threads;
-
-	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
-	threads = opendir(path);
-	if (!threads)
-		return 0;
-	while ((entry = readdir(threads))) {
-		pid_t held = (pid_t)strtol(entry->d_name, NULL, 10);
-
-		for (int i = 0;
-		     i < CHAIN_MAX && (held = holder_of(held)) && kill(held, SIGKILL) == 0; i++)
-			last = held;
-	}
-	closedir(threads);
-	return last;
 }
 
 int process_ends_within(pid_t child, int ms)

@@ -2,10 +2,10 @@
  *
  * process.h - what the kernel tells of a process, or of one of its threads.
  *
- * Callers: lockd, which must recognise a process although pids are reused; group.c, mounts_users.c, and all that
+ * Callers: lockd, which must recognise a process although pids are reused; group.c, and all that
  * do in a child what may hang in the kernel.
  *
- * Only /proc/PID/stat and status are read: no process can make that wait.
+ * Only /proc/PID/stat is read: no process can make that wait.
  */
 #ifndef HOLDFAST_PROCESS_H
 #define HOLDFAST_PROCESS_H
@@ -21,10 +21,6 @@ struct process {
 
 /* 0; -1 when there is none, or it has ended and waits for its parent. */
 int process_look(pid_t pid, struct process *process);
-
-/* A killed process keeps its files while a tracer holds one of its threads at the exit (PTRACE_O_TRACEEXIT), as a suspended
- * strace does. Kill those tracers; only after SIGKILL to the process. Returns the last one's number; 0: there is none. */
-pid_t process_tracers_kill(pid_t pid);
 
 /* Does it end within that time? */
 int process_ends_within(pid_t child, int ms);

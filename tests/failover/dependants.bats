@@ -18,7 +18,6 @@ setup() {
 teardown() { nodes_teardown; }
 
 add() { add_no_retries a "$2" --node "$1" "${@:3}"; }
-has_run_twice() { [ "$(grep -c "a: clusterd: package $1 runs" "$NODES/log")" = 2 ]; }
 
 # chain_add NODE [OPTION OF base...]
 chain_add() {
@@ -32,24 +31,31 @@ chain_add() {
 
 app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] | $1" >/dev/null; }
 
-@test "a dependant that the stop of its base ends has not failed" {
+# It ignores SIGTERM, and has a file of the base open only for a moment.
+writer_add() {
+	add a writer --set dependency_name=d --set 'dependency_condition=app = up' -- \
+		sh -c 'trap "" TERM; while :; do echo row >>/run/base/rows; sleep 0.05; done'
+	eventually on a test -s /run/base/rows
+}
+
+@test "S11: after successor_halt_timeout a base kills its dependants before it unmounts, and they have not failed" {
 	chain_add a --set successor_halt_timeout=0
+	writer_add
 	nodes ask a package-stop '"name":"base","with_dependants":true'
 	logged a 'package base has stopped'
-	touch go
+	on a test ! -e /run/base/rows
 	eventually app_says '.state == "halted"'
 	app_says '.failures == 0'
 }
 
-@test "a base does not return under the dependant that it has ended" {
-	chain_add a --set successor_halt_timeout=0
-	nodes ask a package-stop '"name":"base","with_dependants":true'
-	logged a 'package base has stopped'
-	run ! on a holdfast package start base --timeout 2
-	touch go
-	eventually has_run_twice base
-	[ "$(sed -nE 's/.*a: clusterd: package (app has stopped|base starts).*/\1/p' "$NODES/log" | paste -sd,)" = \
-		'base starts,app has stopped,base starts' ]
+@test "S11: at the end of the lease a base unmounts only after its dependants have ended" {
+	chain_add a
+	writer_add
+	nodes away lock a
+	nodes cut a b
+	for name in base writer; do logged a "package $name has stopped"; done
+	on a test ! -e /run/base/rows
+	run ! grep 'resets itself' "$NODES/log"
 }
 
 @test "an agent that cannot stop without its indirect base resets no node" {

@@ -17,3 +17,8 @@ ssize_t pwrite64(int fd, const void *data, size_t bytes, off64_t offset)
 			usleep(10000);
 	return syscall(SYS_pwrite64, fd, data, bytes, offset);
 }
+
+ssize_t pwrite(int fd, const void *data, size_t bytes, off_t offset)
+{
+	return pwrite64(fd, data, bytes, offset);
+}
