@@ -177,7 +177,7 @@ $(eval $(call program,holdfast-etcd,quorum/etcd,quorum host base,jansson libcurl
 $(eval $(call program,holdfast-users,host/rpc/users,host base,libuv))
 $(B)/bin/clusterd: | $(B)/bin/holdfast-users $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
 
-$(eval $(call program,holdfast-keeper,failover/keeper,keeperclient failover clusterclient lockdclient host base,jansson libuv blkid mount))
+$(eval $(call program,holdfast-keeper,failover/keeper,keeperclient failover clusterclient lockdclient host base,jansson libuv blkid mount libsystemd))
 
 $(eval $(call program,packaged,failover/daemon,keeperclient failover clusterclient watch rpc host base,jansson libuv libsodium))
 

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <libgen.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,11 +19,10 @@
 
 #define PERMITS "/run/holdfast/units/"
 #define UNREAD PERMITS ".unread"
-#define SYSTEMD "/run/systemd/system"
-/* `systemctl revert` removes drop-ins from /etc/systemd/system and from SYSTEMD, but not from here. */
-#define UNITS SYSTEMD ".attached/"
-#define DROP_IN                                                                                    \
-	".d/zz-holdfast.conf" /* the last one: an empty Assert...= in a later one would undo it */
+/* `systemctl revert` removes drop-ins from /etc/systemd/system, but not from here. */
+#define UNITS "/etc/systemd/system.attached/"
+/* It sorts last, because an empty Assert...= in a later drop-in would undo it. */
+#define DROP_IN ".d/zz-holdfast.conf"
 
 const char *unit_id(const char *unit, char id[UNIT_NAME_BYTES])
 {
@@ -50,7 +50,8 @@ int unit_is_seen_active(const char *name)
 
 static int path_failed(const char *path, struct err *err)
 {
-	return err_set(err, RC_INTERNAL, "see df -i /run", "%.200s: %s", path, strerror(errno));
+	return err_set(err, RC_INTERNAL, "see that its file system is writable and has room",
+		       "%.200s: %s", path, strerror(errno));
 }
 
 static int touch(const char *path, struct err *err)
@@ -96,26 +97,55 @@ int permit_is_given(const char *unit)
 	return access(permit_path(unit, path), F_OK) == 0;
 }
 
-static void drop_in_write(const char *id, const char *package, struct err *err)
+static void drop_in_write(const char *id, const char *text, struct err *err)
 {
-	char path[PATH_MAX], conf[PATH_MAX], text[2 * PATH_MAX], old[sizeof text];
+	static char old[64 * 1024];
+	char path[PATH_MAX];
 
 	snprintf(path, sizeof path, UNITS "%s" DROP_IN, id);
-	snprintf(text, sizeof text,
-		 "# packaged(8) has written this. The unit belongs to package %s, and starts only "
-		 "with it.\n"
-		 "[Unit]\n"
-		 "IgnoreOnIsolate=yes\n"
-		 "Wants=holdfast-handover.service\n"
-		 "Before=holdfast-handover.service\n"
-		 "AssertPathExists=|" PERMITS "%%n\n"
-		 "AssertPathExists=|!%s\n",
-		 package, cluster_file_path(conf, CLUSTER_FILE_APPLIED));
 	if ((file_read(path, old, sizeof old) > 0 && strcmp(old, text) == 0) || touch(UNREAD, err))
 		return;
 	if (folder_make(UNITS, 0755) || folder_make_for(path, 0755) ||
 	    file_replace(path, text, strlen(text)) || chmod(path, 0644))
 		path_failed(path, err);
+}
+
+static void condition_write(const char *id, const char *package, struct err *err)
+{
+	char conf[PATH_MAX], text[2 * PATH_MAX];
+
+	snprintf(text, sizeof text,
+		 "# packaged(8) has written this. The unit belongs to package %s, and starts only "
+		 "with it.\n"
+		 "[Unit]\n"
+		 "AssertPathExists=|" PERMITS "%%n\n"
+		 "AssertPathExists=|!%s\n",
+		 package, cluster_file_path(conf, CLUSTER_FILE_APPLIED));
+	drop_in_write(id, text, err);
+}
+
+/* At a shutdown systemd then leaves the units running until the node has handed over. */
+static void handover_order_write(json_t *packages, struct err *err)
+{
+	char *text = nullptr;
+	size_t bytes;
+	FILE *out = open_memstream(&text, &bytes);
+	const char *id;
+	json_t *package;
+
+	if (!out) {
+		path_failed(HANDOVER_UNIT, err);
+		return;
+	}
+	fputs("# packaged(8) has written this. It names the units of packages.\n[Unit]\n", out);
+	json_object_foreach (packages, id, package) {
+		fprintf(out, "After=%s\n", id);
+	}
+	if (fclose(out) == 0)
+		drop_in_write(HANDOVER_UNIT, text, err);
+	else
+		path_failed(HANDOVER_UNIT, err);
+	free(text);
 }
 
 static void others_remove(const json_t *packages, struct err *err)
@@ -126,16 +156,21 @@ static void others_remove(const json_t *packages, struct err *err)
 		return;
 	for (size_t i = 0; i < all.gl_pathc; i++) {
 		char *path = all.gl_pathv[i];
+		const bool is_needed = strcmp(path, UNITS HANDOVER_UNIT DROP_IN) == 0
+					       ? json_object_size(packages) > 0
+					       : json_object_getn(packages, path + strlen(UNITS),
+								  strlen(path) -
+									  strlen(UNITS DROP_IN)) !=
+							 nullptr;
 
-		if (json_object_getn(packages, path + strlen(UNITS),
-				     strlen(path) - strlen(UNITS DROP_IN)) ||
-		    touch(UNREAD, err))
+		if (is_needed || touch(UNREAD, err))
 			continue;
 		if (unlink(path))
 			path_failed(path, err);
 		rmdir(dirname(path));
 	}
 	globfree(&all);
+	rmdir(UNITS);
 }
 
 int permits_demand(json_t *packages, int is_complete, struct err *err)
@@ -144,11 +179,13 @@ int permits_demand(json_t *packages, int is_complete, struct err *err)
 	json_t *package;
 
 	err->rc = 0;
-	if (access(SYSTEMD, F_OK) != 0)
+	if (access("/run/systemd/system", F_OK) != 0)
 		return 0;
 	json_object_foreach (packages, id, package) {
-		drop_in_write(id, json_string_value(package), err);
+		condition_write(id, json_string_value(package), err);
 	}
+	if (json_object_size(packages) > 0)
+		handover_order_write(packages, err);
 	if (is_complete)
 		others_remove(packages, err);
 	return err->rc;

@@ -6,7 +6,8 @@
  *
  * A permit is an empty file with the unit's name in /run/holdfast/units. A drop-in asserts that it is there
  * (AssertPathExists= of systemd.unit(5)). That holds whoever asks for the start: another unit, a timer, an upgrade, an admin.
- * The assertion also holds on a machine that is no node any more, so nothing has to be cleared up there.
+ * The drop-in is in /etc and the permit in /run, so the unit cannot start at a boot either. On a
+ * machine that is no node any more the assertion always holds.
  *
  * A unit is named as in the package's file: without a suffix it is a service.
  */
@@ -18,6 +19,8 @@
 #include "base/err.h"
 
 enum { UNIT_NAME_BYTES = 272 };
+
+#define HANDOVER_UNIT "holdfast-handover.service"
 
 /* The name with its suffix. Returns `id`. */
 const char *unit_id(const char *unit, char id[UNIT_NAME_BYTES]);

@@ -2,10 +2,14 @@
  *
  * drop_in_io.c - has systemd demand a permit for the units of all packages that may run here; see client/permit_io.h.
  *
- * Caller: the loop. The files are in memory, so only the reload takes time.
+ * Caller: the loop. A file is written only when the units of the packages change.
  */
+#include <errno.h>
+#include <unistd.h>
+
 #include "failover/client/permit_io.h"
 #include "failover/daemon/packaged.h"
+#include "host/cluster_file.h"
 
 enum { RELOAD_MS = 30000, RETRY_MS = 60000 };
 
@@ -67,21 +71,11 @@ static json_t *units_list(void)
 	return packages;
 }
 
-/* A unit that was enabled after its package was applied has started at the boot. */
-static void strays_tell(json_t *packages)
+static bool cluster_is_deleted(void)
 {
-	const char *id;
-	json_t *value;
+	char path[PATH_MAX];
 
-	json_object_foreach (packages, id, value) {
-		const char *package = json_string_value(value);
-
-		if (machine_has_halted(package) && unit_is_seen_active(id) && !permit_is_given(id))
-			packaged_tell(DAEMON_FAULT, json_pack("{s:s}", "package", package),
-				      "unit %s runs on %s outside package %s; run systemctl "
-				      "disable --now there",
-				      id, node_name(packaged.self), package);
-	}
+	return access(cluster_file_path(path, CLUSTER_FILE_APPLIED), F_OK) != 0 && errno == ENOENT;
 }
 
 void drop_ins_outdate(void)
@@ -92,7 +86,9 @@ void drop_ins_outdate(void)
 void drop_ins_settle(void)
 {
 	/* A halted clusterd may show an empty log. */
-	const int is_complete = packaged.is_current && packaged.world.is_quorate;
+	const bool has_log = packaged.is_current && packaged.world.is_quorate;
+	const bool is_deleted = !has_log && cluster_is_deleted();
+	const int is_complete = has_log || is_deleted;
 	const int is_retried = drop_ins.again_at.ns && is_due(drop_ins.again_at);
 	json_t *packages;
 	struct err err;
@@ -103,11 +99,9 @@ void drop_ins_settle(void)
 	drop_ins.is_outdated = 0;
 	drop_ins.is_complete = is_complete;
 	drop_ins.again_at.ns = 0;
-	packages = units_list();
+	packages = is_deleted ? json_object() : units_list();
 	if (permits_demand(packages, is_complete, &err))
 		retry(err.text);
-	if (is_complete)
-		strays_tell(packages);
 	json_decref(packages);
 	if (permits_need_reload())
 		reload();

@@ -239,37 +239,10 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 }
 
 @test "a unit stays in the file of a package that has started with it" {
-	# These machines have no systemd, and a start first asks whether the unit runs.
-	sed -i '1a case $1 in show) exec printf "LoadState=loaded\\nActiveState=inactive\\nJob=\\n" ;; esac' "$NODES/bin/systemctl"
 	package db 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false' 'systemd_unit one'
 	eventually started 'db a'
 	run ! op a package-apply "texts: [$(sed 's/unit one/unit two/' db.conf | jq -Rs .)]"
 	[[ $output == *"still uses one"* ]]
-}
-
-@test "S11: systemd on each node demands a permit for a package's unit, before the package starts" {
-	local file=/run/systemd/system.attached/orders.service.d/zz-holdfast.conf
-	sed -i "1a case \$1 in show) exec printf 'LoadState=loaded\\\\nActiveState=inactive\\\\nJob=\\\\n' ;; daemon-reload) \\
-		echo \$HOSTNAME >>$PWD/reloads; while [ -e $PWD/slow ]; do sleep 0.05; done; exit ;; esac" "$NODES/bin/systemctl"
-	touch slow
-	on a mkdir -p /run/systemd/system
-	on b mkdir -p /run/systemd/system
-	package db 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false' 'systemd_unit orders'
-	package other
-	eventually started 'other a'
-	eventually grep -qx b reloads
-	run ! has_said 'package db starts'
-	rm slow
-	eventually started 'other a,db a'
-	on b grep -Fx 'AssertPathExists=|/run/holdfast/units/%n' $file
-	on b grep -Fx 'AssertPathExists=|!/var/lib/holdfast/cluster.conf' $file
-	on a holdfast package stop db
-	op a package-delete 'name: "db"'
-	added=(other)
-	eventually on b test ! -e "${file%/*}"
-	eventually on b test ! -e /run/holdfast/units/.unread
-	on a rm -r /run/systemd
-	on b rm -r /run/systemd
 }
 
 @test "S5: an agent or a whole control script does not yield to one that needs less proof while its package runs" {

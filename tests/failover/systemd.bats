@@ -68,11 +68,26 @@ reboots() {
 	run ! has_said 'reset by'
 }
 
-@test "systemd starts a unit only where its package runs" {
-	run ! on b systemctl start front
+@test "S11: systemd starts a unit only where its package runs, also at a boot" {
 	on b systemctl revert front
 	run ! on b systemctl start front
 	[[ $output == *Assertion* ]]
+	on b systemctl add-wants multi-user.target front
+	reboots b
+	[ "$(on b systemctl show -p AssertResult -p ActiveState front | sort | xargs)" = \
+		'ActiveState=inactive AssertResult=no' ]
+	[ "$(on b systemctl show --value -p AssertTimestampMonotonic front)" != 0 ]
+	on b systemctl disable front
+}
+
+@test "the start condition of a unit goes with its package" {
+	local drop_ins=/etc/systemd/system.attached
+	unit spare
+	on a holdfast package add spare --set auto_run=no --unit spare
+	eventually on b test -e $drop_ins/spare.service.d/zz-holdfast.conf
+	on a holdfast package remove --yes spare
+	eventually on b sh -c "! grep -r spare $drop_ins && test ! -e $drop_ins/spare.service.d"
+	eventually on b sh -c '! systemctl show -p DropInPaths spare | grep holdfast'
 }
 
 @test "S5: what a stopped unit has not delivered never arrives; that of a running unit does" {
@@ -96,11 +111,9 @@ reboots() {
 	[ "$(on a cat /run/7001.end /run/7002.end)" = $'reset\nall' ]
 }
 
-@test "packaged reports a unit that runs outside its package" {
+@test "status reports a unit that runs outside its package" {
 	printf '%s\n' '[Service]' ExecStartPost= ExecStop= | on b install -Dm644 /dev/stdin /run/systemd/system/front.service.d/stray.conf
 	on b sh -c 'systemctl daemon-reload && cd /run/holdfast/units && touch front.service && systemctl start front && rm front.service'
-	on b systemctl kill --kill-whom=main --signal=KILL packaged
-	eventually grep -s 'front.service runs on b outside package db' "$NODES/b/state/events"*
 	is_told() { [[ $(on a holdfast status) == *'its unit front runs on b too'* ]]; }
 	eventually is_told
 	on b sh -c 'systemctl stop front && systemctl revert front'
@@ -112,7 +125,7 @@ reboots() {
 	on b sh -ec 'systemctl daemon-reload; systemctl start follower; systemctl set-property --runtime front TasksMax=500'
 	[[ $(on b systemctl show -p ControlGroup front) == *=/* ]]
 	on a holdfast package move db b
-	run ! grep 'front.*before its turn' "$NODES/b/state/packages/db.log"
+	run ! grep 'front.*outside its package' "$NODES/b/state/packages/db.log"
 	on b systemctl stop follower
 }
 
@@ -130,7 +143,6 @@ reboots() {
 }
 
 @test "a restart of all daemons ends no service" {
-	[ "$(on a systemctl show --value -p IgnoreOnIsolate front)" = yes ]
 	on a systemctl daemon-reexec
 	on a systemctl restart watchdogd lockd packaged clusterd
 	whole a b
@@ -369,7 +381,7 @@ gap_open() {
 	on a test -L /etc/systemd/system-generators/postfix-instance-generator
 }
 
-@test "cmdeleteconf leaves no daemon that uses the disks" {
+@test "cmdeleteconf leaves no daemon that uses the disks, and no drop-in" {
 	on a cmhaltnode b
 	run -0 on a cmhaltnode -f
 	[[ $output == *'db will run nowhere'*'no member is left'* ]]
@@ -378,4 +390,5 @@ gap_open() {
 	[[ $output == *lockd.sock* ]]
 	are_inactive() { [ "$(on b systemctl is-active clusterd lockd | xargs)" = 'inactive inactive' ]; }
 	eventually are_inactive
+	for node in a b; do eventually on $node test ! -e /etc/systemd/system.attached; done
 }
