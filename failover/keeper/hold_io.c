@@ -51,6 +51,7 @@ static struct {
 	enum mark mark;
 	bool is_unreserved, is_ejected, is_undrained;
 	bool is_recalled; /* lockd stops, and waits for the release */
+	bool is_stale; /* another node may have written to the devices, and no reservation stops us */
 	bool is_refusal_logged;
 	bool has_unstopped;	/* WISH_REVOKE: a resource has not stopped */
 	bool are_devices_freed; /* `lockd --free` has succeeded since the wish was set */
@@ -310,6 +311,7 @@ static void progress_take(const json_t *line)
 			text[0]				      ? text
 			: member_is(line, "progress", "disk") ? "the lock disks do not answer"
 							      : "lockd is not ready for it");
+	hold.is_stale |= member_is_true(line, "stale");
 	/* The lock is lost, and lockd kills the control group. */
 	if (member_is(line, "progress", "end") &&
 	    (hold.wish == WISH_HOLD || hold.wish == WISH_DETACH))
@@ -476,7 +478,11 @@ static void hold_try(void)
 
 static void release_try(void)
 {
-	if (hold.is_freed)
+	/* S12: a flush would write old pages over the next holder's data. lockd resets this node instead. */
+	if (hold.is_stale)
+		err_set(&hold.why, RC_STATE, "reset this machine, and do not shut it down",
+			"lock %s: the caches of its devices are stale", hold.keeper->package->name);
+	else if (hold.is_freed)
 		release_finish();
 	else if (hold.mark != MARK_NONE && !devices_free())
 		return;

@@ -292,13 +292,13 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 			lockd_say(locks->lockd, DAEMON_WARN,
 				  "lock %s: its command is being killed (%s)", ask->name,
 				  why_text(locks, action->why));
-		/* Before the kill, so that the keeper does not take it for a failed service. */
-		if (!action->is_ended && lock_run_package(ask->run))
-			lock_say_end(ask, action);
 		/* No reservation keeps our old pages from the next holder's data. */
 		if (!lock_guard_protects(ask->guard) &&
 		    (action->why == LOCK_WHY_TAKEN || action->why == LOCK_WHY_BROKEN))
 			lock_run_stale_set(ask->run);
+		/* Before the kill, so that the keeper does not take it for a failed service. */
+		if (!action->is_ended && lock_run_package(ask->run))
+			lock_say_end(ask, action);
 		lock_run_end(ask->run);
 		break;
 	case LOCK_ACTION_GUARD:

@@ -406,7 +406,7 @@ static void freeing_begin(struct lock_run *run)
 	run->freeing = NULL;
 }
 
-static bool has_stale_caches(const struct lock_run *run)
+bool lock_run_is_stale(const struct lock_run *run)
 {
 	return run->is_stale || run->lockd->is_superseded;
 }
@@ -445,7 +445,7 @@ static void look_done(uv_work_t *work, int status)
 		run->over(run->context, NULL);
 		return;
 	}
-	if (run->devices && !run->is_left && !run->freeing && has_stale_caches(run))
+	if (run->devices && !run->is_left && !run->freeing && lock_run_is_stale(run))
 		devices_abandon(run);
 	else if (!run->is_left && !run->freeing && !run->is_in_doubt && !lock_run_package(run) &&
 		 mono_reached(now, run->free_at))
@@ -466,7 +466,7 @@ static void look_begin(struct lock_run *run)
 	run->work.data = run;
 	run->is_working = 1;
 	run->is_awaited = lock_run_package(run) && !run->is_stopped && !lock_run_is_alone(run);
-	if (lock_run_package(run) && !run->is_awaited && !has_stale_caches(run)) {
+	if (lock_run_package(run) && !run->is_awaited && !lock_run_is_stale(run)) {
 		json_decref(run->devices);
 		run->devices = nullptr;
 	}

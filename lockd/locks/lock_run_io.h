@@ -92,6 +92,7 @@ void lock_run_stopped_set(struct lock_run *run);
 
 /* Another node may have written to its devices. They will not be unmounted or flushed; the node is given up. */
 void lock_run_stale_set(struct lock_run *run);
+bool lock_run_is_stale(const struct lock_run *run);
 
 /* While it is in doubt whether they are stale, its processes are ended, and its devices wait. */
 void lock_run_doubt_set(struct lock_run *run, int is_in_doubt);

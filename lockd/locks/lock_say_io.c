@@ -237,8 +237,9 @@ void lock_say_end(struct lock_ask *ask, const struct lock_action *action)
 {
 	if (ask->call)
 		rpc_call_progress(ask->call, "end",
-				  json_pack("{s:s, s:s}", "why", lock_why_word(action->why), "text",
-					    why_text(ask, action->why)));
+				  json_pack("{s:s, s:s, s:b}", "why", lock_why_word(action->why),
+					    "text", why_text(ask, action->why), "stale",
+					    lock_run_is_stale(ask->run)));
 }
 
 void lock_say_left(struct lock_ask *ask, const char *left)

@@ -98,18 +98,3 @@ plain_add() {
 	wait $!
 	grep 'in force on a\.' said
 }
-
-@test "S11: a server that runs under a lock, and in no package, is a stray" {
-	printf '%s\n' '#!/bin/sh' 'case $1 in start) sleep 902 >/dev/null 2>&1 & echo $! >/run/web.pid ;;' \
-		'stop) kill "$(cat /run/web.pid)"; rm /run/web.pid ;; monitor) kill -0 "$(cat /run/web.pid)" || exit 7 ;; esac' |
-		install /dev/stdin web
-	printf '%s\n' 'package_name web' 'node_name a' 'agent_name x' "agent_type ocf:$PWD/web" 'agent_parameter pidfile /run/web.pid' |
-		install -m 600 /dev/stdin web.conf
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	on a holdfast lock run job -- sh -c 'sleep 901 & echo $! >/run/web.pid; wait' 3>&- &
-	eventually on a test -s /run/web.pid
-	on a cmapplyconf -f -P "$PWD/web.conf"
-	on a holdfast package start web
-	grep 'stopped first' "$NODES/a/state/packages/web.log"
-	wait $!
-}

@@ -60,7 +60,7 @@ only_db_is_guarded() {
 	on a cmapplyconf -f -C "$PWD/new.conf"
 }
 
-mark_has_followed() { on a sh -c 'readlink /run/holdfast/packages/db/taken.[01]' | grep -q "^$(on a stat -Lc %Hr:%Lr /dev/shared/other) "; }
+mark_has_followed() { on a sh -c 'readlink /run/holdfast/packages/db/taken.[01]' | grep -qw "^$(on a stat -Lc %Hr:%Lr /dev/shared/other)"; }
 
 # mount_follows OPTION...: the admin mounts another disk under the package's name. It gets a user that no node sees.
 mount_follows() {
@@ -90,24 +90,7 @@ is_blocked_with_its_disks() {
 	is_blocked_with_its_disks
 }
 
-@test "S5: nor for the agent Filesystem" {
-	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
-	mount_follows --agent ocf:heartbeat:Filesystem,device=/dev/shared/name,directory=/run/db,fstype=ext4 --set agent_halt_timeout=2 --set agent_monitor_interval=0.2
-	must a package-stop '"name":"db"'
-	is_blocked_with_its_disks
-}
-
-@test "S5: nor by a keeper that takes up such a stop" {
-	mount_follows --fs scratch:/run/scratch:tmpfs --fs /dev/shared/name:/run/db
-	on a setsid -f sh -c 'cd /run/scratch; trap "" TERM; exec sleep 900' &>/dev/null 3>&- {user}<&-
-	on a ln -sfn db /dev/shared/name
-	must a package-stop '"name":"db"'
-	noted 'scratch: stop'
-	on a kill -KILL "$(keeper_of a db)"
-	is_blocked_with_its_disks
-}
-
-@test "S5: nor from an agent that may act beyond them" {
+@test "S5: the guarded disks are not taken from an agent that may act beyond them" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/on ;; stop) [ ! -e /run/on ] ;; monitor) [ -e /run/on ] || exit 7 ;; esac' >vm
 	chmod 755 vm
@@ -160,14 +143,6 @@ db_replace() { nodes ask "$1" package-apply "\"texts\":[$(jq -Rs . db.conf)]"; }
 	on b holdfast package stop db
 }
 
-@test "such a stop does not wait for the start of that rival" {
-	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
-	guest_add
-	must b package-apply '"texts":["package_name rival\nnode_name b\ndependency_name d\ndependency_condition db = down\ndependency_location all_nodes\n"]'
-	run -1 on b holdfast package stop -t 40 db
-	[[ $output == *'may still run on a'* && $output != *'gave up after'* ]]
-}
-
 @test "S11: a stop fails too if only a mount by hand keeps the disk" {
 	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
 	on a holdfast package add db --disks-only -- sleep 900
@@ -191,15 +166,6 @@ db_replace() { nodes ask "$1" package-apply "\"texts\":[$(jq -Rs . db.conf)]"; }
 	db_replace b | grep 'cannot change'
 	on b cmmodpkg -e -n a db
 	eventually db_says b '.on == ["b"]'
-}
-
-@test "S5: it has leftovers if its agent has lost agent_disks_only since its start" {
-	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
-	guest_add
-	on a holdfast package show --file db | sed /agent_disks_only/d | install -m 600 /dev/stdin db.conf
-	db_replace a | grep '"ok":true'
-	run -1 on b holdfast package move db b
-	db_says b '.nodes[0].leftovers and .on == []'
 }
 
 @test "S1: a disk that has not answered cannot be taken from anything" {

@@ -222,10 +222,11 @@ static int request_await(enum hold_state state, const char *word)
 	assert_int_equal(bind(server, (struct sockaddr *)&address, sizeof address), 0);
 	assert_int_equal(listen(server, 1), 0);
 	setenv("HOLDFAST_LOCKD_SOCKET", address.sun_path, 1);
-	assert_int_equal(news_await(), state);
+	do
+		assert_int_equal(news_await(), state);
+	while (poll(&(struct pollfd){ server, POLLIN, 0 }, 1, 0) == 0);
 	unlink(address.sun_path);
 	rmdir(folder);
-	assert_int_equal(poll(&(struct pollfd){ server, POLLIN, 0 }, 1, PATIENCE_MS), 1);
 	client = accept(server, NULL, NULL);
 	close(server);
 	assert_true(read(client, request, sizeof request - 1) > 0);
@@ -233,19 +234,21 @@ static int request_await(enum hold_state state, const char *word)
 	return client;
 }
 
-/* S11: lockd may not have known of the package. */
-static void a_release_that_lockd_confirms_waits_for_the_disk_too(void **)
+/* S5: lockd frees no device of a package. So it hears of a release only after the tool has succeeded. */
+static void the_keeper_flushes_before_it_asks_for_the_release(void **)
 {
 	static const struct package package = { .name = "db" };
 	static const struct keeper keeper = { .package = &package, .group = "group" };
 	int client;
 
 	snprintf(mark, sizeof mark, "held");
-	is_mounted = 1;
+	is_mounted = 0;
+	refusals = 1;
 	hold_release(&keeper);
 	client = request_await(HOLD_RELEASING, "\"release\"");
+	assert_true(refusals < 0);
 	dprintf(client, "{\"v\":1,\"id\":1,\"ok\":true}\n");
-	assert_int_equal(news_await(), HOLD_RELEASING);
+	assert_int_equal(news_await(), HOLD_NONE);
 	close(client);
 }
 
@@ -260,7 +263,6 @@ static void the_next_keeper_only_resumes(void **)
 	snprintf(mark, sizeof mark, "held");
 	assert_int_equal(hold_begin(&keeper, &why), 0);
 	client = request_await(HOLD_WAITING, "\"resume\"");
-	/* S11: only the end of the view's lease leaves time for a stop in order. */
 	dprintf(client, "{\"v\":1,\"progress\":\"end\",\"why\":\"lost\"}\n");
 	assert_int_equal(news_await(), HOLD_LOST);
 	close(client);
@@ -421,6 +423,26 @@ static void a_loop_device_bars_the_lock(void **)
 	has_loop = 0;
 }
 
+/* S12. This state lasts, so the test comes last. */
+static void stale_caches_are_not_flushed(void **)
+{
+	static const struct package package = { .name = "db" };
+	static const struct keeper keeper = { .package = &package, .group = "group" };
+	const int before = frees;
+	struct err why;
+	int client;
+
+	snprintf(mark, sizeof mark, "held");
+	assert_int_equal(hold_begin(&keeper, &why), 0);
+	client = request_await(HOLD_WAITING, "\"resume\"");
+	dprintf(client, "{\"v\":1,\"progress\":\"end\",\"why\":\"taken\",\"stale\":true}\n");
+	assert_int_equal(news_await(), HOLD_LOST);
+	close(client);
+	hold_release(&keeper);
+	assert_int_equal(news_await(), HOLD_RELEASING);
+	assert_int_equal(frees, before);
+}
+
 static int folders_make(void **)
 {
 	if (!mkdtemp(packages))
@@ -439,7 +461,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_lock_stays_while_its_disk_is_in_use),
 		cmocka_unit_test(a_release_without_lockd_waits_for_the_disk_too),
-		cmocka_unit_test(a_release_that_lockd_confirms_waits_for_the_disk_too),
+		cmocka_unit_test(the_keeper_flushes_before_it_asks_for_the_release),
 		cmocka_unit_test(a_free_that_fails_ends_no_release),
 		cmocka_unit_test(the_tool_of_a_former_keeper_ends_before_the_next_begins),
 		cmocka_unit_test(only_the_first_keeper_takes_disks_by_hand),
@@ -451,6 +473,7 @@ int main(void)
 		cmocka_unit_test(a_copy_by_hand_is_not_revoked),
 		cmocka_unit_test(a_free_that_hangs_holds_up_no_revocation),
 		cmocka_unit_test(a_loop_device_bars_the_lock),
+		cmocka_unit_test(stale_caches_are_not_flushed),
 	};
 
 	return cmocka_run_group_tests(tests, folders_make, folders_remove);

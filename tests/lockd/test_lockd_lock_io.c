@@ -294,6 +294,11 @@ void lock_run_stale_set(struct lock_run *)
 	stales++;
 }
 
+bool lock_run_is_stale(const struct lock_run *)
+{
+	return stales > 0;
+}
+
 void lock_run_doubt_set(struct lock_run *, int)
 {
 }

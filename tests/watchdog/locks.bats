@@ -33,9 +33,7 @@ setup() {
 teardown() {
 	# What is frozen does not end.
 	[ ! -d "${frozen:-}" ] || echo THAWED >"$frozen/freezer.state"
-	[ -z "${upper:-}" ] || fsfreeze --unfreeze "$dir/point" || true
 	jail_end
-	[ -z "${upper:-}" ] || { losetup --detach "$upper" && umount --lazy "$dir/point"; }
 	[ ! -d "${frozen:-}" ] || eventually rmdir "$frozen"
 	[ -z "${loop:-}" ] || losetup --detach "$loop"
 	groups_clean "$dir"
@@ -219,49 +217,6 @@ data_disk() {
 	in_jail mknod "$dir/nodes/loop" b 7 "${loop#/dev/loop}"
 }
 
-@test "a user who keeps a device in use keeps the lock, but does not reset the machine" {
-	data_disk
-	lock_start a run --device "$dir/nodes/loop" x -- sh -c '
-		mount "$0" "$1/point" && touch "$1/mounted" && until [ -e "$1/kept" ]; do sleep 0.05; done' "$dir/nodes/loop" "$dir"
-	eventually test -e "$dir/mounted"
-	# A namespace that has the mount, and no process.
-	in_jail python3 - >"$dir/keeper" <<-'PY' &
-		import ctypes, os, time
-		libc = ctypes.CDLL(None)
-		os.setresgid(65534, 65534, 65534)
-		os.setresuid(65534, 65534, 65534)
-		libc.prctl(4, 1) # PR_SET_DUMPABLE: /proc/PID is its own again
-		ready, go = os.pipe(), os.pipe()
-		child = os.fork()
-		if child == 0:
-		    assert libc.unshare(0x10020000) == 0
-		    os.write(ready[1], b"x")
-		    os.read(go[0], 1)
-		    os._exit(0)
-		os.read(ready[0], 1)
-		kept = os.open(f"/proc/{child}/ns/mnt", os.O_RDONLY)
-		os.write(go[1], b"x")
-		os.wait()
-		print(os.getpid(), flush=True)
-		time.sleep(1000)
-	PY
-	others+=("$!")
-	eventually test -s "$dir/keeper"
-	touch "$dir/kept"
-	# Told every 5 s: for longer than six leases.
-	eventually eval '[ "$(grep -c "its devices are still in use" "$dir/a.log")" -ge 3 ]'
-	signal KILL run
-	ran 137
-	eventually eval '[ "$(grep -c "its devices are still in use" "$dir/a.log")" -ge 5 ]'
-	# The next lockd must find the latest lease, though no client was told of it.
-	signal KILL a
-	node a 1
-	petted_for 2
-	run ! grep "given up" "$dir/a.log"
-	in_jail kill -KILL "$(cat "$dir/keeper")"
-	lock b run x --wait 60 -- true
-}
-
 @test "the disk is gone, and a deaf user is in the mount: he is killed in time, nobody is reset" {
 	anew
 	data_disk
@@ -275,48 +230,6 @@ data_disk() {
 	eventually grep -q "point: unmounted" "$dir/a.log"
 	eventually grep -q "lease lost" "$dir/a.log"
 	run ! has_fired
-}
-
-@test "a slow search for users, under a lock inside another: both wait, the user is ended, the node is not" {
-	data_disk
-	lock_start a run outer -- holdfast lock run --device "$dir/nodes/loop" x -- sh -c '
-		mount "$0" "$1/point" && touch "$1/mounted" && exec sleep 1000' "$dir/nodes/loop" "$dir"
-	eventually test -e "$dir/mounted"
-	in_jail sh -c 'trap "" TERM; cd "$0/point" && echo $$ >"$0/user" && exec sleep 1000' "$dir" &
-	others+=("$!")
-	eventually test -s "$dir/user"
-	# The search stands still where it reads this user's name.
-	mkfifo "$dir/slow"
-	in_jail mount --bind "$dir/slow" "/proc/$(cat "$dir/user")/comm"
-	signal KILL run
-	# Told every 5 s: for longer than six leases.
-	eventually eval 'has_fired || [ "$(grep -c "lock x: not free yet" "$dir/a.log")" -ge 4 ]'
-	run -120 lock b run outer --wait 0 -- true
-	run ! grep "given up" "$dir/a.log"
-	in_jail umount --lazy "/proc/$(cat "$dir/user")/comm"
-	: <>"$dir/slow"
-	lock b run outer --wait 60 -- true
-	petted_for 2
-	# The slow attempt itself went on to SIGKILL.
-	grep -m 1 -E ": (killed|is still in use)" "$dir/a.log" | grep killed
-}
-
-@test "a flush hangs: the node is given up" {
-	data_disk
-	mount "$loop" "$dir/point"
-	truncate -s 1M "$dir/point/image"
-	upper=$(losetup --find --show "$dir/point/image")
-	in_jail mknod "$dir/nodes/upper" b 7 "${upper#/dev/loop}"
-	# While it is open, the command's own close writes nothing.
-	in_jail sleep 1000 5<"$upper" &
-	others+=("$!")
-	lock_start a run --device "$dir/nodes/upper" x -- sh -c '
-		touch "$1/begun"; until [ -e "$1/go" ]; do sleep 0.05; done; echo late >"$0"' "$dir/nodes/upper" "$dir"
-	eventually test -e "$dir/begun"
-	fsfreeze --freeze "$dir/point"
-	touch "$dir/go"
-	eventually traced '^sysrq b$'
-	grep -q 'given up: an unmount or a flush' "$dir/a.log"
 }
 
 @test "a process keeps a device open for writing: the node is given up, and the process named" {
@@ -334,21 +247,6 @@ data_disk() {
 	eventually is_refused
 	run -120 lock a run --wait 0 x -- true
 	[[ $output == *"the watchdog was renewed"* ]]
-}
-
-@test "a restart with a shorter lease, and the disk takes no writes: the command ends, not the machine" {
-	signal TERM a
-	eventually eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
-	lease=60s node a 1
-	held_by_the_deaf
-	signal KILL a
-	# The limit would hit a log in a file too.
-	in_jail prlimit --fsize=4096 lockd --disk "$dir/disk" --node 1 --name a --socket "$dir/a.sock" \
-		--state "$dir/state" --run-dir "$dir/run" --priority 0 --interval 50 --io-timeout 300 \
-		--member-timeout 2s --lease 5s --drain 0 2> >(cat >>"$dir/a.log" 3>&-) &
-	others+=($!)
-	eventually eval 'has_fired || ! command_runs'
-	petted_for 8
 }
 
 @test "another machine takes the slot: the device stays mounted, and the machine is reset for its caches" {
