@@ -7,6 +7,7 @@
  * killed could reach the disk after the package has moved. The release of the package's lock
  * flushes the guarded disks. The stop of a file system flushes its other devices.
  */
+#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -29,14 +30,13 @@ int storage_rescan(const char *path, struct err *err)
 }
 
 /* S11: somebody may have mounted a disk during the wait for the lock.
- * The mark keeps a start that is made again from doing it beside the package's own writers. */
+ * The file "evicted" keeps the start of a later service from doing this beside running writers. */
 int storage_evict(const struct keeper *keeper, struct err *err)
 {
 	const char *paths[CLUSTER_GUARDS_MAX];
 	const unsigned count = storage_devices(keeper, paths);
-	char word[2];
 
-	if (!count || storage_marked_as(keeper, NULL, "evicted", word, sizeof word))
+	if (!count || !keeper_lacks(keeper->package->name, "evicted"))
 		return 0;
 	for (unsigned i = 0; i < count; i++)
 		if (access(paths[i], F_OK) == 0 &&
@@ -44,7 +44,10 @@ int storage_evict(const struct keeper *keeper, struct err *err)
 		     device_loop_check(paths[i], LOOPS_ALL, err) || device_evict(paths[i], err) ||
 		     storage_rescan(paths[i], err)))
 			return err->rc;
-	return storage_mark_as(keeper, NULL, "evicted", "yes", err);
+	if (keeper_file_put(keeper->package->name, "evicted", ""))
+		return err_set(err, RC_INTERNAL, "make room there", "%.256s: %s", keeper->folder,
+			       strerror(errno));
+	return 0;
 }
 
 void caches_note(const struct keeper *keeper, const char *node, char unguarded[PATH_MAX])

@@ -28,6 +28,7 @@
 #include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/source_io.h"
 #include "failover/keeper/storage.h"
+#include "failover/known_agents_wire.h"
 #include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 #include "host/device_free.h"
@@ -346,15 +347,6 @@ int file_system_agent_check(const struct keeper *keeper, const struct resource *
 	return seen.count ? path_check(&seen, err) : 0;
 }
 
-bool file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource)
-{
-	struct observation seen;
-	struct err ignored;
-
-	return observe(keeper, resource, &seen, &ignored) == 0 && seen.count &&
-	       seen.record.device[0] && path_check(&seen, &ignored) == 0;
-}
-
 /* ---- start ---- */
 
 /* Everything before fsck: check the mount point and the source, drop this node's cache of the
@@ -414,8 +406,8 @@ static bool agent_runs_fsck(const struct keeper *keeper, const struct resource *
 {
 	static const char skipped[] = "ext3 ext4 ext4dev xfs jfs vfat fat reiserfs reiser4 nss "
 				      "gfs2 ocfs2 lustre zfs cvfs none";
-	const char *type = package_agent_setting(resource, "Filesystem", "fstype");
-	const char *wish = package_agent_setting(resource, "Filesystem", "run_fsck");
+	const char *type = agent_value(resource, AGENT_FS_TYPE);
+	const char *wish = agent_value(resource, AGENT_FSCK);
 
 	if (keeper->package->type != PACKAGE_FAILOVER || (wish && strcmp(wish, "no") == 0))
 		return false;
@@ -538,7 +530,8 @@ static void umount_options_apply(const struct resource *resource, const struct o
 
 	if (resource->kind != RESOURCE_FILE_SYSTEM || !resource->fs.umount_options ||
 	    !resource->fs.umount_options[0] || !seen->count ||
-	    !is_own(record, &seen->mounts[seen->count - 1]) || file_system_is_exposed(record->point))
+	    !is_own(record, &seen->mounts[seen->count - 1]) ||
+	    file_system_is_exposed(record->point))
 		return;
 	held = record->device[0] ? -1 : open(record->point, O_PATH | O_CLOEXEC);
 	umount_run(resource, record->point, &ignored);

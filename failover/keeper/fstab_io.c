@@ -45,7 +45,8 @@ static const char *tag_unquote(const char *name, char text[PATH_MAX])
 static bool is_own_device(const struct own *own, const char *what)
 {
 	char one[DEVICE_NUMBER_BYTES], other[DEVICE_NUMBER_BYTES], texts[2][PATH_MAX];
-	const char *name = tag_unquote(what, texts[0]), *source = tag_unquote(own->source, texts[1]);
+	const char *name = tag_unquote(what, texts[0]),
+		   *source = tag_unquote(own->source, texts[1]);
 
 	if (volumes_of(own->keeper, name))
 		return true;

@@ -104,8 +104,8 @@ int lvm_group_take(const char *group, const char *owner, const char *id,
 
 int lvm_autoactivation_disable(const char *group, const struct lvm_scope *scope, struct err *err)
 {
-	const char *argv[] = { "lvm", "vgchange", "--setautoactivation", "n", "--config", NO_BACKUP,
-			       group, scope_option(scope), nullptr };
+	const char *argv[] = { "lvm",	  "vgchange", "--setautoactivation", "n",    "--config",
+			       NO_BACKUP, group,      scope_option(scope),   nullptr };
 
 	return keeper_run(argv, nullptr, 0, err) ? err->rc : 0;
 }
@@ -113,8 +113,13 @@ int lvm_autoactivation_disable(const char *group, const struct lvm_scope *scope,
 int lvm_group_activate(const char *group, bool is_active, const struct lvm_scope *scope,
 		       struct err *err)
 {
-	const char *argv[] = { "lvm", "vgchange", is_active ? "-ay" : "-an",
-			       "--activationmode=complete", group, scope_option(scope), nullptr };
+	const char *argv[] = { "lvm",
+			       "vgchange",
+			       is_active ? "-ay" : "-an",
+			       "--activationmode=complete",
+			       group,
+			       scope_option(scope),
+			       nullptr };
 	char ignored[2]; /* else the count of volumes would be quoted as the cause of a failure */
 
 	return keeper_run(argv, ignored, sizeof ignored, err) ? err->rc : 0;

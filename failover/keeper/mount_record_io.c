@@ -10,11 +10,13 @@
 
 #include "failover/keeper/storage.h"
 
+constexpr size_t TEXT_BYTES = 4 * PATH_MAX;
+
 /* The text has a line for each field. The mount point is last, for it may contain newlines. */
 int mount_record_write(const struct keeper *keeper, const struct resource *resource,
 		       const struct mount_record *record, struct err *err)
 {
-	char text[4 * PATH_MAX];
+	char text[TEXT_BYTES];
 
 	snprintf(text, sizeof text,
 		 "%s\n%s\n%" PRIu64 "\n%s\n"
@@ -43,7 +45,7 @@ static uint64_t number_take(char **rest)
 bool mount_record_read(const struct keeper *keeper, const struct resource *resource,
 		       struct mount_record *record)
 {
-	char text[PATH_MAX], *rest = text, successor[DEVICE_NUMBER_BYTES];
+	char text[TEXT_BYTES], *rest = text, successor[DEVICE_NUMBER_BYTES];
 
 	*record = (struct mount_record){};
 	if (!storage_marked(keeper, resource, text, sizeof text))

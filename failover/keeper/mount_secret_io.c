@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "failover/known_agents_wire.h"
 #include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 #include "host/file.h"
@@ -36,13 +37,13 @@ static const struct secret_file {
 /* mount(8) takes a source that begins with // for CIFS. */
 static const char *type_of(const struct resource *resource)
 {
-	const char *source = package_agent_setting(resource, "Filesystem", "device")
-				     ?: resource->name;
-	const char *type = resource->kind == RESOURCE_FILE_SYSTEM
-				   ? resource->fs.type
-				   : package_agent_setting(resource, "Filesystem", "fstype");
+	const bool is_agent = resource->kind != RESOURCE_FILE_SYSTEM;
+	const char *source = is_agent ? agent_value(resource, AGENT_SOURCE) : resource->name;
+	const char *type = is_agent ? agent_value(resource, AGENT_FS_TYPE) : resource->fs.type;
 
-	return type && *type ? type : strncmp(source, "//", 2) == 0 ? "cifs" : "";
+	if (type && *type)
+		return type;
+	return source && strncmp(source, "//", 2) == 0 ? "cifs" : "";
 }
 
 /* Without the helper the options go to the kernel, which reads no files. */

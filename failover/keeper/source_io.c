@@ -118,7 +118,7 @@ static int members_owner_check(const struct keeper *keeper, const char *source, 
 
 /* S11: a loop device that mount(8) makes has no name here, so the stop could not find all its mounts. */
 int source_options_check(const struct keeper *keeper, const char *source, const char *options,
-		     struct err *err)
+			 struct err *err)
 {
 	const char *words = options ?: "", *inner = strstr(source, "#/");
 	struct stat found;

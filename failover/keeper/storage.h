@@ -94,9 +94,6 @@ resource_call file_system_agent_take;
 /* After the start and before each monitor, for the agent takes any mount for its own (S12). */
 resource_call file_system_agent_check;
 
-/* True if the kernel shows the checked device on the agent's mount point. */
-bool file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource);
-
 /* Also before the stop of an agent, which would unmount in one mount namespace only (S11).
  * The caller is outside the resource's control group. */
 resource_call file_system_stop;
@@ -147,7 +144,8 @@ json_t *copies_members(const char *node);
 
 /* RC_CONFIG: the device is not guarded, but has the UUID of a disk that is guarded for this package
  * or for one that it runs with. */
-[[nodiscard]] int copies_guard_check(const struct keeper *keeper, const char *node, struct err *err);
+[[nodiscard]] int copies_guard_check(const struct keeper *keeper, const char *node,
+				     struct err *err);
 
 /* ---- marks ---- */
 
@@ -158,14 +156,6 @@ int storage_mark(const struct keeper *keeper, const struct resource *resource, c
 int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
 		   size_t size);
 void storage_unmark(const struct keeper *keeper, const struct resource *resource);
-
-/* The same for a second mark of a resource. `kind` begins the name of its file. */
-int storage_mark_as(const struct keeper *keeper, const struct resource *resource, const char *kind,
-		    const char *text, struct err *err);
-int storage_marked_as(const struct keeper *keeper, const struct resource *resource,
-		      const char *kind, char *text, size_t size);
-void storage_unmark_as(const struct keeper *keeper, const struct resource *resource,
-		       const char *kind);
 
 /* ---- volumes_io.c ---- */
 

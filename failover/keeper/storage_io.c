@@ -188,62 +188,36 @@ int storage_free(const struct keeper *keeper, struct free_target *targets, size_
 	return 0;
 }
 
-static const char *mark_path(const struct keeper *keeper, const struct resource *resource,
-			     const char *kind, char path[PATH_MAX])
+/* "state.N" for resource N, and "state.0" for the package's lock. */
+static const char *mark_file(const struct keeper *keeper, const struct resource *resource)
 {
-	if (resource)
-		snprintf(path, PATH_MAX, "%s/%s.%td", keeper->folder, kind,
-			 resource - keeper->package->resources);
-	else
-		snprintf(path, PATH_MAX, "%s/%s.lock", keeper->folder, kind);
-	return path;
-}
-
-/* A symbolic link has its text at once, and waits for no flush. */
-int storage_mark_as(const struct keeper *keeper, const struct resource *resource, const char *kind,
-		    const char *text, struct err *err)
-{
-	char path[PATH_MAX], next[PATH_MAX + 8];
-
-	snprintf(next, sizeof next, "%s" FILE_NEW_SUFFIX, mark_path(keeper, resource, kind, path));
-	unlink(next);
-	if (keeper_link_make(keeper->package->name, text, next) || rename(next, path))
-		return err_set(err, RC_INTERNAL, "make room there", "%.256s: %s", path,
-			       strerror(errno));
-	return 0;
-}
-
-int storage_marked_as(const struct keeper *keeper, const struct resource *resource,
-		      const char *kind, char *text, size_t size)
-{
-	char path[PATH_MAX];
-	const ssize_t got = readlink(mark_path(keeper, resource, kind, path), text, size - 1);
-
-	text[got > 0 ? got : 0] = '\0';
-	return got > 0;
-}
-
-void storage_unmark_as(const struct keeper *keeper, const struct resource *resource,
-		       const char *kind)
-{
-	char path[PATH_MAX];
-
-	unlink(mark_path(keeper, resource, kind, path));
+	return keeper_numbered("state", resource ? item_of(keeper, resource) : 0);
 }
 
 int storage_mark(const struct keeper *keeper, const struct resource *resource, const char *text,
 		 struct err *err)
 {
-	return storage_mark_as(keeper, resource, "taken", text, err);
+	if (keeper_file_put(keeper->package->name, mark_file(keeper, resource), text))
+		return err_set(err, RC_INTERNAL, "make room there", "%.256s: %s", keeper->folder,
+			       strerror(errno));
+	return 0;
 }
 
+/* S1: a mark that cannot be read just now is not a missing one. */
 int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
 		   size_t size)
 {
-	return storage_marked_as(keeper, resource, "taken", text, size);
+	char path[PATH_MAX];
+
+	keeper_path(path, keeper->package->name, mark_file(keeper, resource));
+	if (file_read_await(path, text, size) < 0)
+		text[0] = '\0';
+	return text[0] != '\0';
 }
 
 void storage_unmark(const struct keeper *keeper, const struct resource *resource)
 {
-	storage_unmark_as(keeper, resource, "taken");
+	char path[PATH_MAX];
+
+	unlink(keeper_path(path, keeper->package->name, mark_file(keeper, resource)));
 }

@@ -60,7 +60,8 @@ struct volumes volumes_list(const char *group, const char *uuid)
 {
 	glob_t mappings = {};
 	const int error = glob("/sys/block/dm-*", GLOB_ERR, nullptr, &mappings);
-	struct volumes list = { .is_incomplete = error && error != GLOB_NOMATCH && errno != ENOENT };
+	struct volumes list = { .is_incomplete = error && error != GLOB_NOMATCH &&
+						 errno != ENOENT };
 
 	list.all = calloc(mappings.gl_pathc + 1, sizeof *list.all);
 	if (!list.all)

@@ -137,9 +137,10 @@ static int missing_disk_report(const struct resource *resource, bool is_found, s
 	if (is_whole(rows)) {
 		snprintf(next, sizeof next, "run vgimportdevices --foreign %.128s on this node",
 			 group_name(resource));
-		return err_set(err, RC_CONFIG, next,
-			       "volume group %s: LVM's devices file on this node hides a disk of it",
-			       resource->name);
+		return err_set(
+			err, RC_CONFIG, next,
+			"volume group %s: LVM's devices file on this node hides a disk of it",
+			resource->name);
 	}
 	if (!is_found)
 		return err_set(err, RC_CONFIG, "see vgs --foreign",

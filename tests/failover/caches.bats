@@ -64,7 +64,7 @@ share() {
 	on a holdfast package maintain db
 	on a sh -ec 'umount /run/db; ln -sfn again /dev/shared/name; mount /dev/shared/name /run/db'
 	on a holdfast package maintain --off db
-	eventually on a sh -c 'readlink /run/holdfast/packages/db/taken.0 | grep -x "$(stat -c %Hr:%Lr /dev/shared/again)"'
+	eventually on a sh -c 'head -n 1 /run/holdfast/packages/db/state.1 | grep -x "$(stat -c %Hr:%Lr /dev/shared/again)"'
 	on a holdfast package maintain db
 	on a sh -ec 'umount /run/db; printf repaired 1<>/dev/shared/name'
 	on a holdfast package stop db

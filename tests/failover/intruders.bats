@@ -265,7 +265,6 @@ waiters_are() { [ "$(inside ps -u nobody -o wchan:32= | grep -cE 'wait_for_partn
 	await 'halted * ended*'
 	inside test -L "$U/wal"
 	run ! inside mountpoint "$R"
-	run ! inside mountpoint "$U/moved"
 }
 
 @test "below a user's folder nothing is mounted that goes by its path" {

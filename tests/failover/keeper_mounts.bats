@@ -162,30 +162,6 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	exec {first}<&- {second}<&-
 }
 
-@test "S1: the kernel confirms the start of Filesystem and IPaddr2; where it does not, their monitors are asked" {
-	local one other first second name lines
-	twins
-	export OCF_ROOT=/run/ocf
-	inside ip link add name "$P" type bridge
-	script Filesystem '[ -e lies ] || case $1 in' "start) mount $one /run/$P ;; stop) umount /run/$P ;; esac" \
-		'[ $1 != monitor ] || exit 7'
-	script IPaddr2 '[ -e lies ] || case $1 in' "start) ip address add 192.0.2.7 dev $P ;; stop) ip address flush $P ;; esac" \
-		'[ $1 != monitor ] || exit 7'
-	inside install -Dt /run/ocf/resource.d/heartbeat "$T"/{Filesystem,IPaddr2}
-	for name in Filesystem IPaddr2; do
-		lines=('agent_name x' "agent_type ocf:heartbeat:$name" 'agent_monitor_interval 600'
-			'agent_parameter '{"device $one","directory /run/$P",'ip 192.0.2.7'})
-		start "${lines[@]}"
-		await '@(running|halted)*'
-		trace_is "$name start"
-		halt
-		: >"$T/lies"
-		start "${lines[@]}"
-		await 'halted start*ended*it does not run*'
-		rm "$T"/{lies,trace}
-	done
-}
-
 @test "a file system that fsck cannot mend is not mounted" {
 	local one other first second
 	twins
@@ -391,8 +367,8 @@ sys.stdout.buffer.write(b"XFSB".ljust(1024, b"\0") + struct.pack(">4s9I", b"XAGI
 	text "fs_name /dev/shm/$P.link" "fs_directory /run/$P" 'fs_type ext4' | ask start detached
 	await 'detached*ended*'
 	# Others could take a loop device that is free. So the disk stays, and the mark tells of a former one.
-	mark=/run/holdfast/packages/$P/taken.0
-	inside ln -sfn "$(inside readlink "$mark" | sed '3s/.*/99999999/')" "$mark"
+	mark=/run/holdfast/packages/$P/state.1
+	inside sed -i '3s/.*/99999999/' "$mark"
 	inside ln -sfn "$other" "/dev/shm/$P.link"
 	ask adopt running
 	await '@(running|failing|halted)*'
@@ -492,7 +468,7 @@ finds() {
 	finds '' 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter '{'ip fe80::1','nic eth9'}
 }
 
-@test "a user whom the agent Filesystem misses does not block its stop" {
+@test "the stop of the agent Filesystem ends its users, whatever force_unmount says" {
 	local one other first second
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
 	twins
@@ -501,7 +477,7 @@ finds() {
 	await 'running*'
 	inside setsid -f sh -c "cd /run/$P && exec sleep 1080" &>/dev/null
 	eventually pid_of 'sleep 1080'
-	halt 'none halt*'
+	halt
 	is_gone 'sleep 1080'
 }
 
@@ -698,9 +674,11 @@ mounts_one() {
 }
 
 @test "S11: nothing starts on a mount whose record cannot be saved" {
-	script mount "mkdir /run/holdfast/packages/$P/taken.0.new" 'exec /bin/mount "$@"'
+	local record=/run/holdfast/packages/$P/state.1
+	script mount "/bin/mount --bind $record $record" 'exec /bin/mount "$@"'
 	PATH=$T:$PATH start 'fs_name none' "fs_directory /run/$P" 'fs_type tmpfs'
-	await '@(running|halted)*'
+	await '@(running|halted*ended)*'
+	inside umount "$record"
 	[[ $(ask read) == 'halted start'* ]]
 	run ! inside findmnt "/run/$P"
 }
@@ -770,6 +748,7 @@ mounts_one() {
 	before=$(inside stat -c %i "/run/$P")
 	start "fs_name $one" "fs_directory /run/$P" 'fs_umount_retry_count 0'
 	await 'running*'
+	exec {first}<&- {second}<&-
 	inside setsid -f unshare --mount sh -c 'exec nsenter --mount=/proc/1/ns/mnt sleep 1084 7</proc/self/ns/mnt' &>/dev/null
 	eventually pid_of 'sleep 1084'
 	ask tell halted
@@ -777,7 +756,6 @@ mounts_one() {
 	inside kill "$(pid_of 'sleep 1084')"
 	await 'halted*'
 	[ "$(inside stat -c %i "/run/$P")" = "$before" ]
-	exec {first}<&- {second}<&-
 }
 
 @test "S1: a reader who keeps the cache of an offline disk blocks the stop, and is named" {
@@ -841,7 +819,7 @@ mounts_one() {
 }
 
 @test "no later mount passes between a bind mount and its source" {
-	inside mount --mkdir -t tmpfs --make-shared tree "/run/$P"
+	inside mount --mkdir -t tmpfs -o mode=755 --make-shared tree "/run/$P"
 	inside mkdir -p "/run/$P/source/"{one,two}
 	start "fs_name /run/$P/source" "fs_directory /run/$P/bound" 'fs_mount_opt "-o bind"'
 	await 'running*'

@@ -125,8 +125,8 @@ static void report_print(char *out, size_t size, const char *rows)
 	json_auto_t *answer = json_pack("{s:[{s:O}]}", "report", "vg", list);
 	char id[8], activates[8], disk[32], uuid[8];
 
-	for (int used; sscanf(rows, " %7[^,],%7[^,],%31[^,],%7s%n", id, activates, disk, uuid,
-			      &used) == 4;
+	for (int used;
+	     sscanf(rows, " %7[^,],%7[^,],%31[^,],%7s%n", id, activates, disk, uuid, &used) == 4;
 	     rows += used)
 		json_array_append_new(list, json_pack("{ssssssss}", "vg_systemid", id,
 						      "vg_autoactivation", activates, "pv_name",
@@ -157,8 +157,8 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 	if (last > 2 && strcmp(argv[2], "--setautoactivation") == 0)
 		is_left_to_the_package = strcmp(argv[3], "n") == 0;
 	changes += strcmp(argv[1], "vgchange") == 0;
-	if (argv[2] && strcmp(argv[2], "-an") == 0 && !lvm_status && !is_mounted &&
-	    !is_open && !is_swap)
+	if (argv[2] && strcmp(argv[2], "-an") == 0 && !lvm_status && !is_mounted && !is_open &&
+	    !is_swap)
 		mapped_uuid = NULL;
 	return lvm_status;
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The keeper with btrfs and FUSE, which could upset the kernel of a host. One machine, and no daemon."""
+"""The keeper with btrfs, FUSE and LVM, which could upset the kernel of a host. One machine, and no daemon."""
 
 import shlex
 
@@ -13,6 +13,11 @@ FILES = {
                                       "NODE_NAME b\nHEARTBEAT_IP 10.13.1.2\nNODE_NAME c\nHEARTBEAT_IP 10.13.1.3\n",
     "/usr/libexec/holdfast/compat/cmcluster.conf": "",
 }
+# There is no udev. The rest spares an emulated processor.
+LVM_CONF = """global { system_id_source = "uname" use_aio = 0 io_memory_size = 4096 }
+activation { udev_sync = 0 udev_rules = 0 monitoring = 0 reserved_memory = 0 reserved_stack = 0 }
+backup { backup = 0 archive = 0 }
+"""
 OLD, NEW, COPY = "/dev/vda", "/dev/vdb", "/dev/vdc"
 
 
@@ -22,6 +27,7 @@ class Machine:
         self.guest = lab.guest("a", memory_mib=384, disks=[lab.disk(160) for _ in range(3)], files={**FILES, **files},
                                programs=["keeper_ask", "mount", "umount", "unshare", *programs])
         self.guest.wait_up()
+        self.run("mv /usr/bin/keeper_ask /usr/sbin")  # it looks for the keeper beside itself
 
     def run(self, command):
         return self.guest.run("set -e; export HOLDFAST_STATE_DIR=/var/lib/holdfast\n" + command, within=PATIENCE).out
@@ -29,9 +35,9 @@ class Machine:
     def awaits(self, pattern):
         return self.run(f"until keeper_ask read db | grep -E '{pattern}'; do sleep 1; done")
 
-    def start(self, source, *more):
+    def start(self, *lines):
         """Returns the keeper's report once the start has ended."""
-        text = shlex.join(["package_name db", "node_name *", source, "fs_directory /srv/db", *more])
+        text = shlex.join(["package_name db", "node_name *", *lines, "fs_directory /srv/db"])
         self.run(f"printf '%s\\n' {text} | keeper_ask start db running")
         return self.awaits("^running|^halted.*ended")
 
@@ -86,3 +92,33 @@ def fuse(lab):
     it.run("until grep 'its FUSE daemon' /var/lib/holdfast/packages/db.log; do sleep 1; done; kill -CONT $(pidof fuse2fs)")
     it.check_stops("it stops once the daemon has ended")
     lab.check("kept" in it.run(f"mount -t ext4 {OLD} /srv/db; ls /srv/db"), "the disk has the last change")
+
+
+@case("a volume group stops with a snapshot in use, after the admin's command, and under a new name", bound=900)
+def lvm(lab):
+    it = Machine(lab, ["mkfs.ext4", "fsck", "fsck.ext4"],
+                 {**lab.unpacked(["/sbin/lvm"]), **lab.modules(["dm_snapshot"]), "/etc/lvm/lvm.conf": LVM_CONF})
+    lines = ("vg shared-data", "fs_name /dev/shared-data/rows")
+    it.run(f"""module dm_mod; module dm_snapshot; module ext4; mkdir -p /run/lock /backup
+        lvm vgcreate shared-data {OLD} {NEW}; lvm lvcreate -L 32M -n rows shared-data; mkfs.ext4 -q /dev/shared-data/rows
+        lvm lvcreate -L 8M -n spare shared-data; lvm vgchange -an shared-data
+        lvm vgchange --yes --systemid b shared-data""")
+    it.start_with_user(*lines)
+    it.run("lvm vgs --binary -o systemid,vg_autoactivation shared-data | grep '^ *a  *0$'")
+    it.run("lvm lvcreate -s -L 8M -n backup shared-data/rows; mount -t ext4 -o ro /dev/shared-data/backup /backup")
+    it.guest.start("cd /backup && exec sleep 1000", name="tar")
+    it.guest.start("exec sleep 1000 </dev/shared-data/backup", name="dd")
+    question = it.guest.start("until [ -e /run/answer ]; do sleep 1; done | lvm lvremove shared-data/spare",
+                              name="question")
+    it.run("""until [ -e /run/lock/lvm/V_shared-data ]; do sleep 1; done; keeper_ask tell db halted
+        until grep 'waits for a command of LVM' /var/lib/holdfast/packages/db.log; do sleep 1; done""")
+    lab.check(question.status is None and it.awaits("").startswith("halting"), "the stop waits for that command")
+    it.run("touch /run/answer")
+    it.check_stops("it stops once that has ended")
+    it.run("! ls /sys/block | grep dm-")
+
+    it.start_with_user(*lines)
+    it.run("lvm vgrename shared-data old")
+    it.check_stops("it stops under a new name")
+    it.run("! ls /sys/block | grep dm-")
+    lab.check("does not find it" in it.start(*lines), "the former name starts nothing")
