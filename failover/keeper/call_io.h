@@ -29,4 +29,7 @@ const struct call_status *call_status(unsigned item);
 pid_t call_spawn(const struct keeper *keeper, const struct keeper_core *core, unsigned item,
 		 bool is_saved);
 
+/* SIGKILL to all processes of the package, also to those of its units. It does not wait. */
+void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core);
+
 #endif

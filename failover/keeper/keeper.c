@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * keeper.c - holdfast-keeper: starts, watches and stops one package on this machine.
+ * keeper.c - holdfast-keeper: starts, monitors and stops one package on this machine.
  *
- *	holdfast-keeper NAME		started by keeper_start() alone
- *	holdfast-keeper --validate	could the package on stdin start here? Exit 0, or 1 with a line on stderr.
- *	holdfast-keeper --probe		is anything of it in use here? Then a line on stdout says what, and one the cure.
- *					With exit status 1 they say what could not be seen.
- *	holdfast-keeper --script	has its control script a flaw here? Then the same two lines, and one for the effect.
- *	holdfast-keeper --after-crash PATH	has the agent of this record ended? Exit as enum crash_finding.
- *	holdfast-keeper --replay DEVICE JOURNAL	let the kernel replay it; "" is the internal one. Exit 0, or 1 with a line on stderr.
- *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-call.sh.
+ * keeper_start() runs "holdfast-keeper NAME"; loop_io.c has its main loop. The other modes answer
+ * one question and exit, with status 0, or with 1 and a line on stderr unless noted:
+ *
+ *	--validate		could the package on stdin start here?
+ *	--probe			is a resource of that package in use here? If so, one line on stdout
+ *				names it and one the cure. With status 1 they name what is unknown.
+ *	--script		has its control script a flaw here? If so, the same two lines
+ *				follow, and a third with the effect.
+ *	--after-crash PATH	has the agent of this record ended? Exit as enum crash_finding.
+ *	--replay DEVICE JOURNAL	let the kernel replay the journal; "" is the internal one.
+ *	--trust PATH		may root run this script? For compat/customer-call.sh.
  */
 #include "failover/client/copy_text_io.h"
 #include "failover/keeper/agent.h"
@@ -96,7 +99,8 @@ static int refuse(const struct err *err)
 	return 1;
 }
 
-/* In a child, for the deadline, and because drivers change the environment. Returns the exit status. */
+/* In a child, for the deadline, and because drivers change the environment. Returns the exit
+ * status. */
 static int resource_validate(const struct resource *resource)
 {
 	const char *kind = keep_kind_word(resource->kind);
@@ -232,7 +236,8 @@ static int validate(void)
 	return 0;
 }
 
-/* A child empties the group once the pipe is closed. So that happens also if this process is killed, with its process group. */
+/* A child empties the group once the pipe is closed. So that happens also if this process is
+ * killed, with its process group. */
 static pid_t sweeper_fork(const char *group, const int ends[2])
 {
 	const pid_t pid = fork();
@@ -251,7 +256,8 @@ static pid_t sweeper_fork(const char *group, const int ends[2])
 	_exit(0);
 }
 
-/* S11: a script that ignores its argument starts its daemon, and on each node. So all runs in a control group. */
+/* S11: a script that ignores its argument starts its daemon, and on each node. So all runs in a
+ * control group. */
 static int in_group(int (*work)(void))
 {
 	char group[GROUP_NAME_BYTES];
@@ -320,7 +326,7 @@ static int keep(const char *name)
 	/* Nothing has run, so nothing is worth a reset. */
 	struct keeper_report report = { .state = COPY_HALTED,
 					.failure = FAILURE_START_HERE,
-					.is_spared = 1 };
+					.is_spared = true };
 	struct err err = { 0 };
 	char path[PATH_MAX];
 	int rc;
@@ -340,7 +346,8 @@ static int keep(const char *name)
 	if (rc == 0 && keeper_loop(&keeper, &err) == 0)
 		return 0;
 	keeper_say("no keeper can run: %s", error_words(&err, report.text, sizeof report.text));
-	/* Without a memory nothing was ever started. With one, the next keeper tries again, but not at once. */
+	/* Without saved state nothing was ever started. Otherwise the next keeper tries again,
+	 * after a pause. */
 	if (keeper_lacks(name, "memory"))
 		keeper_record_put(name, "report", fields_pack(keeper_report_fields, &report));
 	else
@@ -348,7 +355,8 @@ static int keep(const char *name)
 	return 1;
 }
 
-/* Scripts look for their daemon by `ps | grep NAME`, and its name is often that of the package. They must not find us. */
+/* Scripts look for their daemon by `ps | grep NAME`, and its name is often that of the package.
+ * They must not find us. */
 static const char *name_hide(char *argument)
 {
 	static char name[PACKAGE_NAME_BYTES];

@@ -39,9 +39,6 @@ void log_begin(const char *path);
 /* A new descriptor that appends. It is that of /dev/null if there is no room. */
 int log_open(int mode); /* O_RDWR; O_WRONLY for what may run as another user */
 
-/* Wait for as long as a program could not write to it, as on a frozen disk. */
-void log_await(void);
-
 /* Keep it within its bound. Returns when to call again. */
 mono_t log_trim(void);
 
@@ -140,28 +137,12 @@ void orphans_end(int may_wait);
 
 const struct resource_driver *driver_of(const struct resource *resource);
 
-/* A driver says that it runs an agent's start, fsck or mount now. What has failed before that never fails fast. */
+/* In a call: the driver now runs an agent's start, fsck or mount. An earlier failure never resets
+ * the node. */
 void call_try_begins(void);
 
-/* In a call: the time until the keeper cuts it short, as that stood at its beginning. INT64_MAX: never. */
+/* In a call: the time until the keeper kills it, as known at its beginning. INT64_MAX: never. */
 int64_t call_left_ms(void);
-
-/* SIGKILL to all processes of the package, also to those of its units. It does not wait. */
-void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core);
-
-/* ---- memory_io.c ---- */
-
-struct memory {
-	struct keeper_core core;
-	char group[GROUP_NAME_BYTES];
-};
-
-/* Returns whether a former keeper has left one, or an error if that cannot be read. */
-int memory_load(struct memory *memory, struct err *err);
-
-/* Each writes only what has changed. 0, or -1 with errno. */
-int memory_save(const struct memory *memory);
-int report_save(const struct keeper_core *core);
 
 /* ---- fstab_io.c ---- */
 
@@ -183,19 +164,7 @@ enum script_flaw probe_script(const struct keeper *keeper, struct err *err);
 
 /* ---- loop_io.c ---- */
 
-/* Keep the package until it has halted, or is detached. It fails only before it has done anything. */
+/* Run until the package has halted or is detached. It fails only before it has done anything. */
 int keeper_loop(struct keeper *keeper, struct err *err);
-
-/* ---- lapse_io.c ---- */
-
-/* The item has a new call. */
-void lapse_forget(unsigned item);
-
-/* Before that begins: must it wait for an address to return? */
-int lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, unsigned item);
-
-/* LAPSE_IN_CALL is told only of agents and units, for only their calls can be made again. */
-enum keep_lapse lapse_look(const struct keeper *keeper, const struct keeper_core *core,
-			   unsigned item);
 
 #endif

@@ -13,9 +13,9 @@ void keep_init(struct keeper_core *core, const struct package *package)
 	core->package = package;
 	core->count = package->resources_count;
 	core->run.phase = COPY_STARTING;
-	core->order.stop_by = core->rough_at = core->revoke_at = MONO_NEVER;
+	core->order.stop_by = core->force_at = core->revoke_at = MONO_NEVER;
 	core->traits[0] = keep_traits_of(package, nullptr);
-	core->items[0].is_touched = core->items[0].is_refused = true;
+	core->items[0].is_touched = core->items[0].skips_stop = true;
 	for (unsigned i = 1; i <= core->count; i++) {
 		core->traits[i] = keep_traits_of(package, keep_resource(core, i));
 		core->items[i].restarts_max = keep_resource(core, i)->restarts;
@@ -73,7 +73,7 @@ static void stop_by_divide(struct keeper_core *core, mono_t stop_by)
 	const int64_t half_ms = mono_left_ms(core->now, stop_by) / 2;
 	const int64_t forced_ms = half_ms < FORCED_MAX_MS ? half_ms : FORCED_MAX_MS;
 
-	core->rough_at = mono_add_ms(stop_by, -forced_ms);
+	core->force_at = mono_add_ms(stop_by, -forced_ms);
 	core->revoke_at = mono_add_ms(stop_by, -forced_ms / 2);
 }
 

@@ -72,15 +72,14 @@ struct keep_item {
 	bool is_detached;
 	bool is_half_detached; /* a detach has failed: it needs another detach, or an attach */
 
-	bool is_touched;  /* it needs a stop, even if it is DOWN */
-	bool is_refused;  /* its processes are killed, but its stop action is not run */
-	bool is_midway;	  /* a change may still go on, so kill its processes before the stop */
-	bool has_hung;	  /* one of its stops has timed out */
-	bool must_drain;  /* this stop has left processes */
-	bool has_drained; /* and they have had their time */
-	bool has_stopped; /* before the drain, so that the next stop only cleans up */
-	bool was_retried; /* after it was stuck, because another item has stopped */
-	bool is_given_up; /* its stop does not work, and the admin must clean up */
+	bool is_touched;      /* even if it is DOWN */
+	bool skips_stop;      /* its processes are killed, but its stop action is not run */
+	bool must_kill_first; /* before the stop, because a change may still go on */
+	bool must_drain;      /* this stop has left processes */
+	bool has_drained;     /* and they have had their time */
+	bool has_stopped;     /* before the drain, so that the next stop only cleans up */
+	bool was_retried;     /* after it was stuck, because another item has stopped */
+	bool is_given_up;     /* its stop does not work, and the admin must clean up */
 
 	/* In maintenance and while a package is detached, the admin may do anything to it. */
 	bool is_faulty;	     /* it has failed during maintenance */
@@ -115,7 +114,7 @@ struct keep_run {
 	bool is_spared;	     /* the failure came in maintenance, or before anything was run */
 	bool is_halt_spared; /* the halt has failed in maintenance, or after a spared failure */
 	bool has_leftovers;  /* an unclean stop: a script or an agent has not confirmed its end */
-	bool is_rough;	     /* the halt is forced: processes are killed before each stop */
+	bool is_forced;	     /* the halt: processes are killed before each stop */
 	bool is_blocked;
 	bool is_attaching;
 	bool is_unreserved; /* a guarded disk cannot reserve; a restarted lockd may not know */
@@ -229,7 +228,7 @@ struct keeper_core {
 	int64_t start_spent_ns; /* of run_script_timeout */
 	bool is_counting;	/* that time is running */
 	mono_t halt_until;	/* the end of halt_script_timeout */
-	mono_t rough_at;	/* with order.stop_by: when the halt is forced */
+	mono_t force_at;	/* with order.stop_by: when the halt is forced */
 	mono_t revoke_at;	/* and when the disks are given up */
 	mono_t blocked_at;	/* a blocked halt is reported from then on */
 	mono_t again_at;	/* the next try of a blocked halt or a failed detach */
@@ -245,7 +244,7 @@ struct keeper_core {
 /* Is there time to wait for the processes that a stop has left? */
 static inline bool keep_may_drain(const struct keeper_core *core)
 {
-	return !core->run.is_rough && !core->order.is_diskless &&
+	return !core->run.is_forced && !core->order.is_diskless &&
 	       mono_is_never(core->order.stop_by);
 }
 

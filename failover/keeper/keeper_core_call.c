@@ -228,8 +228,8 @@ static void call_finish(struct keeper_core *core, unsigned item, enum keep_outco
 
 	if (!call)
 		return;
-	it->is_midway = outcome != OUTCOME_DONE &&
-			(it->is_midway || may_go_on(core, item, outcome));
+	it->must_kill_first = outcome != OUTCOME_DONE &&
+			      (it->must_kill_first || may_go_on(core, item, outcome));
 	if (call == CALL_START && core->traits[item].starts_by_daemon &&
 	    (outcome == OUTCOME_FAILED || was_killed(outcome)))
 		start_by_daemon_failed(core, item, text);

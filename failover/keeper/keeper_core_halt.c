@@ -73,9 +73,9 @@ void keep_stop(struct keeper_core *core, unsigned item)
 		keep_halt_prolong(core, mono_left_ms(core->now, it->until));
 		return;
 	}
-	if (it->level < LEVEL_KILL && (core->run.is_rough || it->is_refused))
+	if (it->level < LEVEL_KILL && (core->run.is_forced || it->skips_stop))
 		it->level = LEVEL_KILL;
-	if (it->is_refused)
+	if (it->skips_stop)
 		keep_call(core, item, CALL_CLEAR);
 	else
 		keep_call(core, item, it->level < LEVEL_KILL ? CALL_STOP : CALL_KILL);
@@ -104,9 +104,9 @@ static void stop_succeeded(struct keeper_core *core, unsigned item)
 	it->state = ITEM_DOWN;
 	it->level = LEVEL_STOP;
 	it->is_touched = it->is_promoted = it->is_detached = it->is_half_detached = false;
-	it->is_faulty = it->has_hung = it->must_drain = it->has_drained = false;
+	it->is_faulty = it->must_drain = it->has_drained = false;
 	it->unsure_until = (mono_t){};
-	it->is_refused = item == 0;
+	it->skips_stop = item == 0;
 	keep_check_before(core, item);
 	if (item && !keep_has_stop_by(core))
 		stuck_retry_once(core, item);
@@ -120,7 +120,7 @@ static bool is_to_give_up(const struct keeper_core *core, unsigned item)
 {
 	const struct keep_item *it = &core->items[item];
 
-	return core->traits[item].may_be_broken && !it->is_refused &&
+	return core->traits[item].may_be_broken && !it->skips_stop &&
 	       (!it->has_started || it->is_unconfirmed || core->order.is_baseless);
 }
 
@@ -128,20 +128,19 @@ static void stop_escalate(struct keeper_core *core, unsigned item, const char *w
 {
 	struct keep_item *it = &core->items[item];
 
-	it->has_hung |= it->is_cancelled;
 	if (it->is_cancelled)
 		it->level = it->level < LEVEL_KILL ? LEVEL_KILL : LEVEL_STUCK;
 	else
 		it->level++;
 	/* A stop that keep_force() has cut short has not failed. */
 	if (core->run.phase == COPY_HALTING &&
-	    (it->level == LEVEL_STUCK || (it->level == LEVEL_KILL && !core->run.is_rough)))
+	    (it->level == LEVEL_STUCK || (it->level == LEVEL_KILL && !core->run.is_forced)))
 		keep_halt_fail(core, it->is_late, why);
 	if (it->level != LEVEL_STUCK)
 		return;
 	keep_fail(core, item, FAILURE_SERVICE, why);
 	if (is_to_give_up(core, item)) {
-		it->is_given_up = it->is_refused = true;
+		it->is_given_up = it->skips_stop = true;
 		it->level = LEVEL_KILL_AGAIN;
 	}
 }
@@ -157,17 +156,17 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		stop_succeeded(core, item);
 	} else if (outcome == OUTCOME_LINGERS || outcome == OUTCOME_ENDING) {
 		it->must_drain = true;
-		it->is_refused = is_unmonitored;
+		it->skips_stop = is_unmonitored;
 	} else if (outcome == OUTCOME_NOT_UNDONE) {
 		if (!core->run.halt_failure)
 			core->run.halt_failure = FAILURE_HALT;
 		keep_print(core->run.halt_why, "%s", why);
-		it->is_refused = core->run.has_leftovers = true;
+		it->skips_stop = core->run.has_leftovers = true;
 		keep_fail(core, item, FAILURE_SERVICE, why);
-	} else if (is_unmonitored && !it->is_refused) {
+	} else if (is_unmonitored && !it->skips_stop) {
 		/* S11: a second stop might find nothing to do, and hide the failure. */
 		keep_halt_fail(core, it->is_late, why);
-		it->is_refused = core->run.has_leftovers = true;
+		it->skips_stop = core->run.has_leftovers = true;
 	} else {
 		stop_escalate(core, item, why);
 	}
@@ -177,9 +176,9 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 
 void keep_force(struct keeper_core *core)
 {
-	if (core->run.is_rough)
+	if (core->run.is_forced)
 		return;
-	core->run.is_rough = true;
+	core->run.is_forced = true;
 	for (unsigned i = 1; i <= core->count; i++)
 		if (core->items[i].call != CALL_KILL && core->items[i].call != CALL_CLEAR)
 			keep_cancel(core, i);
@@ -255,7 +254,7 @@ static void halt_timeout_check(struct keeper_core *core)
 {
 	char why[KEEP_TEXT_BYTES] = "its halt takes longer than halt_script_timeout";
 
-	if (keep_is_due(core, core->rough_at)) {
+	if (keep_is_due(core, core->force_at)) {
 		keep_force(core);
 	} else if (keep_awaits_clusterd(core)) {
 		return;
@@ -296,7 +295,7 @@ static bool items_stop(struct keeper_core *core)
 	return true;
 }
 
-/* Release the lock if all items are gone. Revoke it if the stuck ones are harmless without disks. */
+/* Release the lock if all items are gone. Revoke it if the rest is harmless without disks. */
 static void lock_give_up(struct keeper_core *core)
 {
 	/* Time for two more tries. Stops that fail at once, as for a passing lack of memory, are
@@ -370,7 +369,7 @@ void keep_halt_on(struct keeper_core *core)
 		lock_await(core);
 		return;
 	}
-	if (!core->run.is_rough)
+	if (!core->run.is_forced)
 		halt_timeout_check(core);
 	waits_cancel(core);
 	/* A lock that was just detached must be taken up again, to be released.

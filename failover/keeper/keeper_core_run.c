@@ -67,7 +67,7 @@ void keep_fault(struct keeper_core *core, unsigned item, const char *why)
 		/* In maintenance nothing is restarted.
 		 * S11: the admin may start the resource by hand, and then it needs its stop. */
 		it->state = ITEM_UP;
-		it->is_refused = false;
+		it->skips_stop = false;
 		return;
 	}
 	it->state = ITEM_UNKNOWN;

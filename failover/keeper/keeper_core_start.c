@@ -130,7 +130,7 @@ static void start_failed(struct keeper_core *core, unsigned item, enum keep_outc
 	if (outcome == OUTCOME_FAILED &&
 	    (keep_ahead_excuse(core, item) || (traits->is_leased && core->is_frozen)))
 		return;
-	it->is_refused |= outcome == OUTCOME_REFUSED || outcome == OUTCOME_HOPELESS;
+	it->skips_stop |= outcome == OUTCOME_REFUSED || outcome == OUTCOME_HOPELESS;
 	if (it->is_disabled)
 		return;
 	if (!it->has_started && traits->is_leased)
@@ -152,7 +152,7 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 		start_succeeded(core, item);
 	} else if (outcome == OUTCOME_NOT_UNDONE) {
 		/* S11: an unclean stop, which keeps the package from starting elsewhere. */
-		core->items[item].is_refused = core->run.has_leftovers = true;
+		core->items[item].skips_stop = core->run.has_leftovers = true;
 		if (!core->run.halt_failure)
 			core->run.halt_failure = FAILURE_HALT;
 		keep_fail(core, item, FAILURE_START, why);
@@ -233,8 +233,8 @@ static void start_timed_out(struct keeper_core *core)
 			return;
 		}
 		keep_print(why, "%s has not started within run_script_timeout", KEEP_NAME(core, i));
-		it->is_refused = core->traits[i].is_unmonitored;
-		core->run.has_leftovers |= it->is_refused;
+		it->skips_stop = core->traits[i].is_unmonitored;
+		core->run.has_leftovers |= it->skips_stop;
 	}
 	keep_fail(core, 0, FAILURE_START_TIMEOUT, why);
 }

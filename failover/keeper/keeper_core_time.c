@@ -62,8 +62,8 @@ static void flushes_prolong(struct keeper_core *core, const struct keep_event *e
 	for (unsigned i = 1; i <= core->count; i++)
 		if (event->has_written[i] && core->items[i].call && !core->items[i].is_cancelled)
 			core->items[i].until = keep_call_deadline(core, i, core->items[i].call);
-	/* The release unmounts what was mounted by hand. But the writer may be a process that nobody
-	 * finds, so this wait has a limit. */
+	/* The release unmounts what was mounted by hand. But the writer may be a process that
+	 * nobody finds, so this wait has a limit. */
 	if (event->has_written[0] && core->asked == ACT_RELEASE && !core->run.is_blocked)
 		core->asked_until = mono_min(keep_after(core, KEEP_DEVICE_MS),
 					     mono_add_ms(core->asked_at, 10L * KEEP_DEVICE_MS));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * keeper_traits_wire.c - the properties and timeouts of each kind of resource; see keeper_traits_wire.h.
+ * keeper_traits_wire.c - the properties and timeouts of each kind of resource.
  */
 #include "failover/keeper/keeper_traits_wire.h"
 

@@ -2,8 +2,8 @@
  *
  * keeper_traits_wire.h - what the keeper's core needs to know about a resource.
  *
- * The core decides by these properties alone. Only keeper_traits_wire.c maps the kinds of resources to
- * them. It is as pure as the core.
+ * The core decides by these properties alone. Only keeper_traits_wire.c maps the kinds of resources
+ * to them. It is as pure as the core.
  */
 #ifndef HOLDFAST_KEEPER_TRAITS_WIRE_H
 #define HOLDFAST_KEEPER_TRAITS_WIRE_H

@@ -6,9 +6,9 @@
  * The kernel reports when it got each address. So a lapse shows even after the address is back, and
  * without asking clusterd.
  */
+#include "failover/keeper/lapse_io.h"
 #include "base/timing_cluster.h"
 #include "failover/client/address_io.h"
-#include "failover/keeper/keeper.h"
 #include "host/clock.h"
 
 static struct {
@@ -46,7 +46,7 @@ void lapse_forget(unsigned item)
 	items[item].is_waiting = false;
 }
 
-int lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
+bool lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
 {
 	items[item].is_waiting = is_watched(keeper, core, item) &&
 				 is_lapse(keeper,

@@ -24,7 +24,6 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "cluster/client/clusterd_client_io.h"
-#include "failover/client/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 #include "host/executable.h"
@@ -290,20 +289,15 @@ static void last_words(const struct launch *launch, int log, off_t from, char *w
 	text_clean(words, size, best, strlen(best));
 }
 
-/* Returns whether it had to be killed. Without a limit it waits too, for the clock must be read. */
-static int is_late(pid_t pid, uint32_t limit_ms)
+/* Kill the process if it outlasts the limit; 0: there is none. Returns whether it was killed. */
+static bool is_late(pid_t pid, uint32_t limit_ms)
 {
-	const mono_t until = limit_ms ? awake_after(limit_ms) : MONO_NEVER;
-	struct pollfd end = { .fd = pidfd_open(pid, 0), .events = POLLIN };
-	int ready = 0;
+	struct pollfd end = { .fd = limit_ms ? pidfd_open(pid, 0) : -1, .events = POLLIN };
+	int ready;
 
 	if (end.fd < 0)
-		return 0;
-	for (int64_t ms; !ready && (ms = mono_left_ms(awake_now(), until)) > 0;) {
-		ready = (int)TEMP_FAILURE_RETRY(poll(&end, 1, (int)MIN(ms, AWAKE_TICK_MS)));
-		if (!ready && limit_ms)
-			log_await();
-	}
+		return false;
+	ready = (int)TEMP_FAILURE_RETRY(poll(&end, 1, (int)MIN(limit_ms, INT32_MAX)));
 	close(end.fd);
 	return ready == 0 && kill(pid, SIGKILL) == 0;
 }

@@ -2,8 +2,8 @@
  *
  * log_io.c - the log of a package, for the keeper and all that it runs.
  *
- * Programs write to the file itself: a pipe would stop them while no keeper lives. So a full log is emptied in place,
- * after its end was copied to NAME.1.
+ * Programs write to the file itself: a pipe would stop them while no keeper lives. So a full log is
+ * emptied in place, after its end was copied to NAME.1.
  */
 #include <fcntl.h>
 #include <libgen.h>
@@ -51,7 +51,8 @@ int log_open(int mode)
 	struct statvfs disk;
 	struct stat st;
 
-	/* A service can give it the largest size that a file may have. Then each write of root's scripts would fail. */
+	/* A service can give it the largest size that a file may have. Then each write of root's
+	 * scripts would fail. */
 	if (fd >= 0 && fstat(fd, &st) == 0 && st.st_size > INT32_MAX / 2)
 		log_trim();
 	if (fd >= 0 &&
@@ -60,14 +61,6 @@ int log_open(int mode)
 	if (fd >= 0)
 		close(fd);
 	return open("/dev/null", O_RDWR | O_CLOEXEC);
-}
-
-void log_await(void)
-{
-	const int fd = log_open(O_WRONLY);
-
-	(void)!write(fd, "", 0);
-	close(fd);
 }
 
 static void hint_remove(char *text)

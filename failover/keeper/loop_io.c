@@ -22,6 +22,8 @@
 #include "cluster/client/clusterd_client_io.h"
 #include "failover/client/added_io.h"
 #include "failover/keeper/call_io.h"
+#include "failover/keeper/lapse_io.h"
+#include "failover/keeper/memory_io.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 
@@ -155,7 +157,7 @@ static uint64_t stop_writes(unsigned item)
 	return 0;
 }
 
-/* Has the stop written 1 MiB since this last said yes? Less may be a heartbeat, as of ext4's mmp. */
+/* Has the stop written another 1 MiB? Less may be a heartbeat, as of ext4's mmp. */
 static bool has_written(unsigned item)
 {
 	constexpr uint64_t LEAST_SECTORS = 2048;

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "failover/keeper/keeper.h"
+#include "failover/keeper/memory_io.h"
 #include "failover/keeper/service_io.h"
 #include "host/json.h"
 
@@ -18,7 +18,7 @@ static const struct field run_fields[] = {
 	RUN(restarts),	    RUN(cycles),
 	RUN(is_cycling),    RUN(fails_fast),
 	RUN(is_spared),	    RUN(is_halt_spared),
-	RUN(has_leftovers), RUN(is_rough),
+	RUN(has_leftovers), RUN(is_forced),
 	RUN(is_blocked),    RUN(is_attaching),
 	RUN(is_unreserved), RUN(is_revoked),
 	RUN(is_left),	    RUN(why),
@@ -26,23 +26,17 @@ static const struct field run_fields[] = {
 };
 
 static const struct field item_fields[] = {
-	ITEM(state),	      ITEM(call),
-	ITEM(level),	      ITEM(is_cancelled),
-	ITEM(is_late),	      ITEM(has_started),
-	ITEM(is_deferred),    ITEM(cannot_defer),
-	ITEM(is_disabled),    ITEM(is_promoted),
-	ITEM(is_detached),    ITEM(is_half_detached),
-	ITEM(is_touched),     ITEM(is_refused),
-	ITEM(is_midway),      ITEM(has_hung),
-	ITEM(must_drain),     ITEM(has_drained),
-	ITEM(has_stopped),    ITEM(was_retried),
-	ITEM(is_given_up),    ITEM(is_faulty),
-	ITEM(is_excused),     ITEM(is_unconfirmed),
-	ITEM(is_role_unsure), ITEM(has_daemon),
-	ITEM(restarts),	      ITEM(restarts_max),
-	ITEM(repeats),	      ITEM(wish),
-	ITEM(wish_done),      ITEM(window_ends),
-	ITEM(unsure_until),   {},
+	ITEM(state),	    ITEM(call),		  ITEM(level),
+	ITEM(is_cancelled), ITEM(is_late),	  ITEM(has_started),
+	ITEM(is_deferred),  ITEM(cannot_defer),	  ITEM(is_disabled),
+	ITEM(is_promoted),  ITEM(is_detached),	  ITEM(is_half_detached),
+	ITEM(is_touched),   ITEM(skips_stop),	  ITEM(must_kill_first),
+	ITEM(must_drain),   ITEM(has_drained),	  ITEM(has_stopped),
+	ITEM(was_retried),  ITEM(is_given_up),	  ITEM(is_faulty),
+	ITEM(is_excused),   ITEM(is_unconfirmed), ITEM(is_role_unsure),
+	ITEM(has_daemon),   ITEM(restarts),	  ITEM(restarts_max),
+	ITEM(repeats),	    ITEM(wish),		  ITEM(wish_done),
+	ITEM(window_ends),  ITEM(unsure_until),	  {},
 };
 
 /* Write the record, whose reference is taken, unless the file has it already. *written is the text
@@ -111,7 +105,7 @@ static json_t *resource_pack(const struct keeper_core *core, unsigned item)
 	const char *status = "down";
 
 	if (it->state == ITEM_UP && !it->is_faulty)
-		status = it->is_detached || core->run.is_rough ? "unknown" : "up";
+		status = it->is_detached || core->run.is_forced ? "unknown" : "up";
 	else if (it->state == ITEM_UNKNOWN && (it->call || it->level))
 		status = "unknown";
 	return json_pack("{ss,so?,ss,si,so,so*}", "kind", keep_kind_word(resource->kind), "name",

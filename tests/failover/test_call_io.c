@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: keeperclient failover/keeper/call_io.c
+ * LINK: keeperclient failover/keeper/call_io.c failover/keeper/call_stop_io.c
+ * LINK: failover/keeper/keeper_traits_wire.c
  *
  * test_call_io.c - what the children of a keeper do, with drivers and control groups faked.
  */
@@ -217,6 +218,8 @@ static void begin(const char *lines)
 	snprintf(text, sizeof text, "package_name p\n%s\n", lines);
 	assert_int_equal(package_read(&package, "f", text, strlen(text), &err), 0);
 	core = (struct keeper_core){ .package = &package, .count = package.resources_count };
+	for (unsigned i = 1; i <= core.count; i++)
+		core.traits[i] = keep_traits_of(&package, &package.resources[i - 1]);
 	memset(seen, 0, sizeof *seen);
 }
 

@@ -376,7 +376,7 @@ static void what_is_cut_short_is_killed_before_its_stop(void **)
 		THEN(LOCK(LOCK_HELD), "start1");
 		THEN(tell(COPY_HALTED, 0), "cancel1 [halting]");
 		THEN(ends(1, OUTCOME_VANISHED), "stop1");
-		assert_int_equal(core.items[1].is_midway, i < 3);
+		assert_int_equal(core.items[1].must_kill_first, i < 3);
 	}
 	for (int is_late = 0; is_late < 2; is_late++) {
 		promoted();
@@ -384,18 +384,18 @@ static void what_is_cut_short_is_killed_before_its_stop(void **)
 		if (is_late)
 			THEN(after(3600000), "cancel1");
 		THEN(FAILS(1), "[failing]");
-		assert_int_equal(core.items[1].is_midway, is_late);
+		assert_int_equal(core.items[1].must_kill_first, is_late);
 	}
 	running("package_type promotable\n" AGENT, 0);
 	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "promote1 [promoting]");
 	THEN(ends(1, OUTCOME_VANISHED), "[failing]");
-	assert_true(core.items[1].is_midway);
+	assert_true(core.items[1].must_kill_first);
 	/* A check changes nothing. */
 	running(AGENT, 0);
 	THEN(after(60000), "check1");
 	THEN(tell(COPY_HALTED, 0), "cancel1 [halting]");
 	THEN(ends(1, OUTCOME_VANISHED), "stop1");
-	assert_false(core.items[1].is_midway);
+	assert_false(core.items[1].must_kill_first);
 }
 
 static void a_restart_waits_for_fresh_checks(void **)
@@ -576,7 +576,7 @@ static void a_restarted_keeper_counts_a_start_or_a_promotion_as_failed(void **)
 		THEN(keeper_restart(), "lock [halting]");
 		THEN(LOCK(LOCK_HELD), "stop1");
 		assert_int_equal(core.run.failure, i == 1 ? FAILURE_ADDRESS : FAILURE_START_HERE);
-		assert_int_equal(core.items[1].is_midway, i < 4);
+		assert_int_equal(core.items[1].must_kill_first, i < 4);
 	}
 	running("package_type promotable\n" AGENT, 0);
 	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "promote1 [promoting]");

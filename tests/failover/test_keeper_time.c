@@ -33,7 +33,7 @@ static void what_is_ahead_of_its_address_neither_times_out_nor_fails(void **)
 static void nothing_prolongs_a_script_after_its_lock_is_lost(void **)
 {
 	running(SCRIPT, 0);
-	core.run.is_rough = true;
+	core.run.is_forced = true;
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "kill1 [halting]");
 	LOCK(LOCK_LOST);
 	THEN(after(10000), "cancel1");

@@ -43,10 +43,6 @@ int log_open(int mode)
 	return open("/dev/null", mode | O_CLOEXEC);
 }
 
-void log_await(void)
-{
-}
-
 /* S6: the lease may end between fsck and mount, or between the probe of an agent and its start. */
 static void each_program_waits_for_the_lease(void **)
 {

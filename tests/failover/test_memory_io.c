@@ -18,7 +18,7 @@
 
 #include <cmocka.h>
 
-#include "failover/keeper/keeper.h"
+#include "failover/keeper/memory_io.h"
 #include "failover/keeper/service_io.h"
 
 int service_state_read(const struct package *, unsigned, struct service_state *)

@@ -17,10 +17,6 @@
 
 #define AGENT "agent_name x\nagent_type "
 
-void log_await(void)
-{
-}
-
 void keeper_say(const char *, ...)
 {
 }
