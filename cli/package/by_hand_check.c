@@ -61,8 +61,10 @@ static int dependencies_check(const struct check *check, const struct package *p
 {
 	struct admin *admin = check->admin;
 	struct saved_file *file = malloc(sizeof *file);
-	int rc = file ? 0 : ADMIN_FAIL(admin, RC_INTERNAL, nullptr, "out of memory");
+	int rc = 0;
 
+	if (!file)
+		return ADMIN_FAIL(admin, RC_INTERNAL, nullptr, "out of memory");
 	for (unsigned d = 0; rc == 0 && d < package->dependencies_count; d++) {
 		const char *name = package->dependencies[d].package;
 		struct keeper_report report;
