@@ -180,6 +180,12 @@ static int give_back(struct admin *admin)
 	admin_look(admin);
 	if (!only_stops && cluster_check(admin, name))
 		return admin->err.rc;
+	if (!only_stops && order.trusts_ids)
+		admin_say(
+			admin, "warning",
+			"warning: --trust-disks does not bind the cluster; if the lock refuses the "
+			"disks: holdfast lock break %s",
+			name);
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would stop package %s on this node%s.", name,
 			  only_stops ? "" : ", and let the cluster start it");

@@ -51,7 +51,7 @@ thin_disks() {
 	nodes is a '.nodes[1].proof.data == "watchdog"'
 }
 
-@test "the disks of break-glass are believed, also beside one that cannot reserve" {
+@test "other disks need --trust-disks for break-glass, and a broken lock for the cluster" {
 	two_disks
 	truncate -s 1M plain
 	named db db "1a GUARDED_DISK db $PWD/plain"
@@ -66,7 +66,11 @@ thin_disks() {
 	eventually is_other
 	on a holdfast package break-glass -y --trust-disks db
 	on a cmruncl
-	eventually on a holdfast package give-back -t 30 db
+	run ! on a holdfast package give-back db
+	[[ $output == *'holdfast lock break db'* ]]
+	story_is 'a starts,a starts'
+	eventually on a holdfast lock break db
+	eventually on a holdfast package start db -n a
 	runs_on a
 	story_is 'a starts,a starts,a starts'
 }
