@@ -115,108 +115,26 @@ const char *keeper_numbered(const char *file, unsigned number)
 	return name;
 }
 
-enum { RESERVE_BYTES = 128 * 1024, RESERVE_INODES = 16, PAGE_BYTES = 4096 };
-
-/* Not by keeper_numbered(): the caller may still use its answer. */
-static const char *inode_path(char path[PATH_MAX], const char *name, unsigned number)
-{
-	char file[32];
-
-	snprintf(file, sizeof file, "reserve.%u", number);
-	return keeper_path(path, name, file);
-}
-
-int keeper_reserve(const char *name)
-{
-	char path[PATH_MAX];
-	const int fd = open(keeper_path(path, name, "reserve"), O_WRONLY | O_CREAT | O_CLOEXEC,
-			    0600);
-	int error;
-
-	if (fd < 0)
-		return -1;
-	error = posix_fallocate(fd, 0, RESERVE_BYTES);
-	close(fd);
-	for (unsigned i = 0; !error && i < RESERVE_INODES; i++)
-		error = mknod(inode_path(path, name, i), S_IFREG | 0600, 0) ? errno : 0;
-	errno = error;
-	return error ? -1 : 0;
-}
-
 bool keeper_lacks_room(const char *folder)
 {
+	constexpr unsigned long LEAST_BYTES = 256UL * 1024;
+	constexpr unsigned long LEAST_INODES = 32;
 	struct statvfs room;
 
-	/* A file system without a limit tells 0 for it. */
+	/* A file system without a limit reports 0 as its size. */
 	return statvfs(folder, &room) == 0 &&
-	       ((room.f_blocks && room.f_bfree * room.f_frsize < 2UL * RESERVE_BYTES) ||
-		(room.f_files && room.f_ffree < 2UL * RESERVE_INODES));
+	       ((room.f_blocks && room.f_bfree * room.f_frsize < LEAST_BYTES) ||
+		(room.f_files && room.f_ffree < LEAST_INODES));
 }
 
-/* No more than is needed: whatever has filled the file system may take the rest. Returns 0 if none is left. */
-static int reserve_spend(const char *name, size_t bytes)
-{
-	const off_t needed = (off_t)(bytes / PAGE_BYTES + 1) * PAGE_BYTES;
-	char path[PATH_MAX];
-	struct stat st;
-	const int is_spent = stat(keeper_path(path, name, "reserve"), &st) == 0 && st.st_size &&
-			     truncate(path, st.st_size > needed ? st.st_size - needed : 0) == 0;
-
-	errno = ENOSPC;
-	return is_spent;
-}
-
-static int inode_spend(const char *name)
-{
-	char path[PATH_MAX];
-
-	for (unsigned i = 0; i < RESERVE_INODES; i++)
-		if (unlink(inode_path(path, name, i)) == 0)
-			return 1;
-	errno = ENOSPC;
-	return 0;
-}
-
-int keeper_link_make(const char *name, const char *text, const char *path)
-{
-	/* A long text needs a page too. */
-	while (symlink(text, path))
-		if (errno != ENOSPC || inode_spend(name) + reserve_spend(name, strlen(text)) == 0)
-			return -1;
-	return 0;
-}
-
-int keeper_mark_make(const char *name, const char *path)
-{
-	char spare[PATH_MAX];
-
-	if (mknod(path, S_IFREG, 0) == 0 || errno == EEXIST)
-		return 0;
-	if (errno != ENOSPC)
-		return -1;
-	/* A rename frees nothing that another program could take first. */
-	for (unsigned i = 0; i < RESERVE_INODES; i++)
-		if (chmod(inode_path(spare, name, i), 0) == 0 && rename(spare, path) == 0)
-			return 0;
-	errno = ENOSPC;
-	return -1;
-}
-
-int keeper_room_make(const char *name)
-{
-	return inode_spend(name) + reserve_spend(name, 0);
-}
-
-static int file_put(const char *name, const char *file, const char *text)
+int keeper_file_put(const char *name, const char *file, const char *text)
 {
 	char path[PATH_MAX], fresh[PATH_MAX + 16];
 	const size_t bytes = strlen(text);
 	int fd, error = 0;
 
 	snprintf(fresh, sizeof fresh, "%s~%d", keeper_path(path, name, file), (int)getpid());
-	do
-		fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	while (fd < 0 && errno == ENOSPC && inode_spend(name));
+	fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -1;
 	errno = ENOSPC; /* for a short write */
@@ -227,14 +145,6 @@ static int file_put(const char *name, const char *file, const char *text)
 	close(fd);
 	errno = error;
 	return error ? -1 : 0;
-}
-
-int keeper_file_put(const char *name, const char *file, const char *text)
-{
-	while (file_put(name, file, text))
-		if (errno != ENOSPC || !reserve_spend(name, strlen(text)))
-			return -1;
-	return 0;
 }
 
 int keeper_record_put(const char *name, const char *file, json_t *record)

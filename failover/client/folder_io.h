@@ -18,7 +18,7 @@
  *	memory		what the next keeper must know		the same
  *	state.N		what the driver of resource N must know	by that driver
  *
- * clusterd reads the text, `is_by_hand` of the order and `state` of the report (cluster/client/keepers_io.h).
+ * clusterd reads some of them too; see cluster/client/keepers_io.h.
  */
 #ifndef HOLDFAST_FOLDER_IO_H
 #define HOLDFAST_FOLDER_IO_H
@@ -27,8 +27,8 @@
 #include <limits.h>
 #include <stddef.h>
 
-/* A keeper inherits `alive` here, with a lock of the open file on byte 0. It trades that for a lock of its process on
- * byte 1, which names it, and which its children do not inherit. */
+/* A keeper inherits `alive` here, with a lock of the open file on byte 0. It trades that for a lock
+ * of its process on byte 1, which names it, and which its children do not inherit. */
 enum { KEEPER_ALIVE_FD = 3 };
 
 /* A member of a struct, and its name in a JSON object. A list of them ends with zeros. */
@@ -58,34 +58,23 @@ struct keeper_wish {
 
 extern const struct field keeper_report_fields[], keeper_wish_fields[];
 
-/* Returns `path`. With "" as the file it is the folder; with "" as the name too, that of all packages. */
+/* Returns `path`. With "" as the file it is the folder; with "" as the name too, that of all
+ * packages. */
 const char *keeper_path(char path[PATH_MAX], const char *name, const char *file);
 
 /* "FILE.N"; it lasts until the next call. */
 const char *keeper_numbered(const char *file, unsigned number);
 
-/* Set room aside for the files of the package. 0, or -1 with errno. */
-int keeper_reserve(const char *name);
-
 /* Is the file system of this folder too full for one more package? */
 bool keeper_lacks_room(const char *folder);
-
-/* symlink(2), if need be with room that the package has set aside. */
-int keeper_link_make(const char *name, const char *text, const char *path);
-
-/* Make an empty file of mode 0 unless there is one, if need be of an inode that the package has set aside.
- * 0, or -1 with errno. */
-int keeper_mark_make(const char *name, const char *path);
-
-/* Give up one page and one inode of what the package has set aside. Returns 0 if nothing was left. */
-int keeper_room_make(const char *name);
 
 /* 0, or -1 with errno. The second takes the reference. */
 int keeper_file_put(const char *name, const char *file, const char *text);
 int keeper_record_put(const char *name, const char *file, json_t *record);
 
 /* Lock the directory, to change the order of an instance that is detached or was started by hand.
- * Returns a descriptor to close, or -1: there is no folder, or another has kept the lock for `wait_ms`. */
+ * Returns a descriptor to close, or -1: there is no folder, or another has kept the lock for
+ * `wait_ms`. */
 enum { KEEPER_LOCK_MS = 30000 };
 int keeper_folder_lock(const char *name, int wait_ms);
 
@@ -95,7 +84,8 @@ int keeper_lacks(const char *name, const char *file);
 /* NULL: there is none, or it cannot be read. */
 json_t *keeper_record(const char *name, const char *file);
 
-/* The same into a struct. RC_STATE: there is none. RC_INTERNAL: it cannot be read. Both leave zeros in the fields. */
+/* The same into a struct. RC_STATE: there is none. RC_INTERNAL: it cannot be read. Both leave zeros
+ * in the fields. */
 int keeper_record_read(const char *name, const char *file, const struct field *fields, void *to);
 
 /* The bytes in the bell. A ping asks nothing but to be read. */

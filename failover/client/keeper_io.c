@@ -110,7 +110,8 @@ static void folder_remove(const char *name)
 	rmdir(keeper_path(path, name, ""));
 }
 
-/* Lock the file `alive`, as a keeper does. Returns its descriptor, or -1 and errno (EAGAIN: somebody else has it). */
+/* Lock the file `alive`, as a keeper does. Returns its descriptor, or -1 and errno (EAGAIN:
+ * somebody else has it). */
 static int alive_lock(const char *name)
 {
 	struct flock both = { .l_type = F_WRLCK }, second = { .l_type = F_UNLCK, .l_start = 1 };
@@ -169,7 +170,6 @@ static int folder_fill(const char *name, const char *text, const struct keeper_o
 	folder_empty(name, "alive");
 	if (mkfifo(keeper_path(path, name, "bell"), 0600) || keeper_file_put(name, "text", text) ||
 	    keeper_record_put(name, "order", fields_pack(order_fields, order)) ||
-	    keeper_reserve(name) ||
 	    keeper_record_put(name, "report", fields_pack(keeper_report_fields, &first)))
 		return folder_failed(name, err);
 	return 0;

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * keeper_io.h - start the keeper of a package on this machine, give it orders, and read its reports.
+ * keeper_io.h - start the keeper of a package on this machine, give it orders, and read its
+ * reports.
  *
  * Callers: packaged; the commands that start a package by hand; the keeper, for its own side.
  *
- * A keeper is one process, holdfast-keeper, which starts, watches and stops one package. It outlives whoever started it.
- * Text, order and report are files in /run/holdfast/packages/NAME (folder_io.h).
- * Each tells a state and no change, so that either side may be killed at any point.
+ * A keeper is one process, holdfast-keeper, which starts, watches and stops one package. It
+ * outlives whoever started it. Text, order and report are files in /run/holdfast/packages/NAME
+ * (folder_io.h). Each tells a state and no change, so that either side may be killed at any point.
  * No call waits for the keeper or for a disk, unless it says so.
  */
 #ifndef HOLDFAST_KEEPER_IO_H
@@ -22,8 +23,8 @@ enum halt_reason { HALT_BY_ADMIN, HALT_BY_FAILURE, HALT_BY_PLAN };
 
 /* The desired state of a package on this machine. */
 struct keeper_order {
-	/* COPY_RUNNING or COPY_PROMOTED. COPY_HALTED also cuts a start short. With COPY_DETACHED the
-	 * resources go on without any daemon, and the keeper ends. */
+	/* COPY_RUNNING or COPY_PROMOTED. COPY_HALTED also cuts a start short. With COPY_DETACHED
+	 * the resources go on without any daemon, and the keeper ends. */
 	enum copy_state wanted;
 	unsigned proven;    /* about former instances; each resource waits for its own proof (S5) */
 	uint64_t epoch;	    /* of the start: the fencing token */
@@ -47,8 +48,8 @@ struct keeper_order {
 /* The status of a package on this machine. */
 struct keeper_report {
 	/* HALTED means that nothing is left (S11); then the keeper ends. After a failed start it
-	 * halts by itself. After a later failure it reports FAILING, and waits for the order to halt.
-	 * While BLOCKED it goes on trying to halt. */
+	 * halts by itself. After a later failure it reports FAILING, and waits for the order to
+	 * halt. While BLOCKED it goes on trying to halt. */
 	enum copy_state state;
 	enum failure failure;	   /* of the start, or while the package ran */
 	enum failure halt_failure; /* also if the halt has then succeeded by force */
@@ -74,8 +75,9 @@ struct keeper_report {
 	char killed_service[CLUSTER_WORD_BYTES]; /* the first whose last stop needed SIGKILL */
 };
 
-/* Start a keeper. With a text it begins anew, and the report says STARTING from now on. With NULL it takes up what a
- * former one has left or detached: it checks each resource, and stops nothing that is well. RC_BUSY: one is alive. */
+/* Start a keeper. With a text it begins anew, and the report says STARTING from now on. With NULL
+ * it takes up what a former one has left or detached: it checks each resource, and stops nothing
+ * that is well. RC_BUSY: one is alive. */
 int keeper_start(const char *name, const char *text, const struct keeper_order *order,
 		 struct err *err);
 
@@ -84,14 +86,16 @@ int keeper_tell(const char *name, const struct keeper_order *order, struct err *
 /* The last order. RC_STATE: there is none. RC_INTERNAL: it cannot be read. */
 int keeper_order_read(const char *name, struct keeper_order *order);
 
-/* RC_STATE: nothing of this package is on this machine. `resources` may be NULL; else it gets a new array with `kind`,
- * `name`, `status` (up, down, unknown), `restarts` and `restarts_max` (null: unlimited) of each. */
+/* RC_STATE: nothing of this package is on this machine. `resources` may be NULL; else it gets a new
+ * array with `kind`, `name`, `status` (up, down, unknown), `restarts` and `restarts_max` (null:
+ * unlimited) of each. */
 int keeper_read(const char *name, struct keeper_report *report, json_t **resources);
 
 /* The text with which it was started; free() it. NULL: none. */
 char *keeper_text(const char *name);
 
-/* The ending of a record in the state folder: an agent has started, and not stopped. Its name has the boot id. */
+/* The ending of a record in the state folder: an agent has started, and not stopped. Its name has
+ * the boot id. */
 #define KEEPER_STARTED "started"
 enum { KEEPER_RECORD_BYTES = 80 };
 
@@ -104,37 +108,40 @@ enum crash_finding {
 	CRASH_RUNS,
 };
 
-/* An empty folder beside those of the keepers: the state folder lacks some leftovers or detached copies. Then any package may
- * have left something on any node. */
+/* An empty folder beside those of the keepers: the state folder lacks some leftovers or detached
+ * copies. Then any package may have left something on any node. */
 #define KEEPER_UNSAVED ".unsaved"
 
-/* The nodes on which it may have left something, as far as this machine's files know; node n is bit n - 1. They are
- * those of packages/NAME.left in the state folder, and `self` if the last report says so. This may wait for the disk. */
+/* The nodes on which it may have left something, as far as this machine's files know; node n is bit
+ * n - 1. They are those of packages/NAME.left in the state folder, and `self` if the last report
+ * says so. This may wait for the disk. */
 unsigned keeper_leftovers(const char *name, unsigned self);
 
-/* Likewise those of packages/NAME.detached: where it was detached, by the last log that this machine has seen.
- * And `self`, if a start by hand is on record. */
+/* Likewise those of packages/NAME.detached: where it was detached, by the last log that this
+ * machine has seen. And `self`, if a start by hand is on record. */
 unsigned keeper_detached(const char *name, unsigned self);
 
-/* Likewise those on which any package may have been started by hand. That mark has this for a name. */
+/* Likewise those of KEEPER_ANY, on which any package may have been started by hand. */
 #define KEEPER_ANY ".any"
 unsigned keeper_doubted(void);
 
 /* SIGKILL to the keeper alone. Its package runs on. */
 void keeper_end(const char *name);
 
-/* For a keeper that does not obey: SIGKILL to it and to all processes of its package. This may wait. */
+/* For a keeper that does not obey: SIGKILL to it and to all processes of its package. This may
+ * wait. */
 void keeper_kill(const char *name);
 
 /* As they stand in the file. */
 int keeper_reports_are_same(const struct keeper_report *one, const struct keeper_report *other);
 
-/* Take the files of a halted package away, if its report is still `seen`. Returns whether they are gone.
- * S11: a start by hand may have come since, and its files are all that tells of it. No start comes in between. */
+/* Take the files of a halted package away, if its report is still `seen`. Returns whether they are
+ * gone. S11: a start by hand may have come since, and its files are all that tells of it. No start
+ * comes in between. */
 int keeper_forget(const char *name, const struct keeper_report *seen);
 
-/* Call `changed` at once for each package that is here. Later call it from the loop, when a report has changed or a
- * keeper has ended. Once in a process. */
+/* Call `changed` at once for each package that is here. Later call it from the loop, when a report
+ * has changed or a keeper has ended. Once in a process. */
 int keepers_watch(uv_loop_t *loop, void (*changed)(const char *name), struct err *err);
 
 /* The package's log on this machine. `log_file` is that of its configuration, or NULL. */
