@@ -428,15 +428,6 @@ finds() {
 	finds '' "fs_name UUID=$uuid" 'fs_directory /run/other'
 }
 
-@test "a probe finds an active unit" {
-	inside mkdir -p /run/systemd/units
-	inside ln -s 0123 /run/systemd/units/invocation:orders.v2.service
-	finds 'unit orders.v2 is active' 'systemd_unit orders.v2'
-	finds 'unit orders.v2 is active' 'agent_name x' 'agent_type lsb:orders.v2'
-	inside rm -r /run/systemd
-	[ -z "$(probe 'node_name *' 'systemd_unit orders.v2')" ]
-}
-
 @test "a probe asks the agent of a server, and no other" {
 	script nginx 'echo chatter' '[ -n "$OCF_RESKEY_up" ] || exit 7'
 	script other
