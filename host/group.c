@@ -519,6 +519,23 @@ int group_looks_empty(const char *name)
 	return all.count == 0 && !all.is_unread;
 }
 
+uint64_t group_id_of_path(const char *path)
+{
+	struct stat status;
+
+	if (unified < 0 || path[0] != '/' || fstatat(unified, path + 1, &status, 0) != 0)
+		return 0;
+	return status.st_ino;
+}
+
+uint64_t group_id_of_process(pid_t pid)
+{
+	char text[CGROUP_BYTES];
+	const char *path = own_find(pid, "\n0::", text);
+
+	return path ? group_id_of_path(path) : 0;
+}
+
 int group_id_is_vacant(uint64_t id)
 {
 	enum { FILEID_KERNFS = 0xfe };

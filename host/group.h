@@ -70,6 +70,10 @@ void group_release(const char *name, pid_t pid);
 /* Is it gone, or seen without a process at this moment? That is no proof of their end: group_close() is. */
 int group_looks_empty(const char *name);
 
+/* The id of a group of version 2, by its path from the root or by one of its processes. 0: none. */
+uint64_t group_id_of_path(const char *path);
+uint64_t group_id_of_process(pid_t pid);
+
 /* Is the group of version 2 with this id gone, or without a process? It may be any of this machine.
  * One that cannot be read counts as having a process.
  * Where there are no such groups, each id is vacant. */

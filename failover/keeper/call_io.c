@@ -17,6 +17,7 @@
 
 #include "failover/keeper/agent.h"
 #include "failover/keeper/call_parts.h"
+#include "failover/keeper/orphans_io.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/confine.h"
@@ -261,12 +262,19 @@ static enum keep_outcome call_make(const struct call *call, struct err *err)
 
 	if (call->item == 0)
 		return call_clear_package(call, err);
+	if (call->kind == CALL_STOP)
+		orphans_record_groups(call->keeper, call->resource);
 	if (call->kind == CALL_STOP || call->kind == CALL_KILL || call->kind == CALL_CLEAR)
 		return call_stop(call, err);
 	if (call->kind == CALL_DRAIN)
 		return call_drain(call, err);
 	rc = call_prepare(call, err);
-	return rc ? call_unprepared(call, rc) : call_outcome(call, driver_call(call, err));
+	if (rc)
+		return call_unprepared(call, rc);
+	rc = driver_call(call, err);
+	if (call->kind == CALL_START)
+		orphans_record_groups(call->keeper, call->resource);
+	return call_outcome(call, rc);
 }
 
 /* ---- the process ---- */

@@ -10,6 +10,7 @@
 #include "failover/client/added_io.h"
 #include "failover/keeper/agent.h"
 #include "failover/keeper/call_parts.h"
+#include "failover/keeper/orphans_io.h"
 #include "failover/keeper/thaw_io.h"
 #include "host/clock.h"
 
@@ -157,7 +158,7 @@ enum keep_outcome call_clear_package(const struct call *call, struct err *err)
 	for (unsigned i = 1; i <= call->core->count; i++)
 		processes_kill(keeper, i);
 	program_await_end(keeper->group, true, MONO_NEVER);
-	orphans_end(keep_may_drain(call->core));
+	orphans_reset(call->keeper, keep_may_drain(call->core));
 	crash_records_drop(call->core);
 	return added_remove(keeper->package->name, err) ? OUTCOME_FAILED : OUTCOME_DONE;
 }

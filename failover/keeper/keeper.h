@@ -129,10 +129,6 @@ const char *program_leaves_unit(const char *command);
 /* Wait for a control group to close; `until` goes by clock_now(). Returns whether it has. */
 int program_await_end(const char *group, int kills, mono_t until);
 
-/* Reset the TCP connections in which ended programs have left data. If it may wait, they get a second to deliver it.
- * A failure is only told in the log (orphans_io.c). */
-void orphans_end(int may_wait);
-
 /* ---- call_io.c ---- */
 
 const struct resource_driver *driver_of(const struct resource *resource);

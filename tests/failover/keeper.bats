@@ -40,14 +40,17 @@ teardown_file() { box_down; }
 	eventually pid_of 'sleep 1005'
 }
 
-@test "S5: what a stopped service has not delivered never arrives; that of a running program does" {
-	local unread=$BATS_TEST_DIRNAME/unread.py
+@test "S5: what a stopped service has not delivered never arrives; that of a stranger that has ended does" {
+	local unread=$BATS_TEST_DIRNAME/unread.py job
 	[ -w "$(findmnt -fno TARGET -t cgroup2)" ] || skip "no control groups of version 2"
 	for port in 7001 7002; do
 		inside setsid -f "$unread" peer "$T" $port &>/dev/null
 		eventually test -e "$T/$port.ready"
 	done
-	inside setsid -f "$unread" sender "$T" 7002 &>/dev/null
+	# Like a backup job, the stranger ends with unsent data, and its control group goes with it.
+	job=$(mktemp -d "$(findmnt -fno TARGET -t cgroup2)/job.XXXXXX")
+	inside sh -c 'echo $$ >"$0/cgroup.procs" && exec "$@"' "$job" "$unread" once "$T" 7002
+	rmdir "$job"
 	script sender "exec $unread sender $T 7001"
 	start 'service_name s' "service_cmd $T/sender"
 	eventually test -e "$T/7001.sent" -a -e "$T/7002.sent"

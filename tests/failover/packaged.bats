@@ -274,18 +274,6 @@ db_with_bad_stop() {
 	eventually eval "nodes ask a packages-here | jq -e '.unkept == []'"
 }
 
-@test "S5: what a stopped package has not delivered never arrives, also without control groups of version 2" {
-	local unread=$BATS_TEST_DIRNAME/unread.py
-	on a setsid -f "$unread" peer "$PWD" 7001 &>/dev/null
-	eventually test -e 7001.ready
-	package db 'service_name sender' "service_cmd \"/usr/bin/python3 $unread sender $PWD 7001\""
-	eventually test -e 7001.sent
-	on a holdfast package stop db
-	touch go
-	eventually test -s 7001.end
-	[ "$(<7001.end)" = reset ]
-}
-
 @test "no daemon stays in the folder in which it was started, for a stop there would kill it" {
 	local name
 	nodes stop b packaged

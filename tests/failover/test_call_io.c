@@ -21,6 +21,7 @@
 #include "failover/keeper/agent.h"
 #include "failover/keeper/call_io.h"
 #include "failover/keeper/dependants_io.h"
+#include "failover/keeper/orphans_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/thaw_io.h"
 #include "host/confine.h"
@@ -153,7 +154,11 @@ void keeper_say(const char *, ...)
 {
 }
 
-void orphans_end(int)
+void orphans_record_groups(const struct keeper *, const struct resource *)
+{
+}
+
+void orphans_reset(const struct keeper *, bool)
 {
 }
 
