@@ -35,7 +35,6 @@
 #define NAME_LENGTH (sizeof NAME_HEAD - 1 + 16)
 #define INNER "/all/"
 #define NOTE "user.holdfast.lock"
-#define NOTE_OWNER "user.holdfast.owner"
 #define NOTE_PATH "user.holdfast.v2"
 
 enum {
@@ -164,32 +163,14 @@ int group_is_inside(pid_t pid)
 	return own && *own;
 }
 
-static int service_find(pid_t pid, const char *key, char *service, size_t size)
-{
-	char text[CGROUP_BYTES], *rest = own_find(pid, key, text), *part;
-	int found = 0;
-
-	/* The last one: a container has its own systemd inside a service. */
-	while ((part = strsep(&rest, "/")))
-		if (strcmp(strrchr(part, '.') ?: "", ".service") == 0)
-			found = snprintf(service, size, "%s", part) > 0;
-	return found;
-}
-
-int group_service_of(pid_t pid, char *service, size_t size)
-{
-	return service_find(pid, "\n0::/", service, size) ||
-	       service_find(pid, ":name=systemd:/", service, size);
-}
-
-static int note_set(const char *name, const char *key, const char *text, int flags)
+static int note_set(const char *name, const char *key, const char *text)
 {
 	int fd = openat(hierarchy, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int rc;
 
 	if (fd < 0)
 		return -errno;
-	rc = fsetxattr(fd, key, text, strlen(text), flags) == 0 ? 0 : -errno;
+	rc = fsetxattr(fd, key, text, strlen(text), 0) == 0 ? 0 : -errno;
 	close(fd);
 	return rc;
 }
@@ -209,60 +190,24 @@ static int note_get(const char *name, const char *key, char *text, size_t size)
 	return got < 0 ? (int)got : 0;
 }
 
-static void note_remove(const char *name, const char *key)
+void group_note_remove(const char *name)
 {
 	const int fd = openat(hierarchy, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	if (fd >= 0) {
-		fremovexattr(fd, key);
+		fremovexattr(fd, NOTE);
 		close(fd);
 	}
 }
 
-void group_note_remove(const char *name)
-{
-	note_remove(name, NOTE);
-}
-
 int group_note_set(const char *name, const char *text)
 {
-	return note_set(name, NOTE, text, 0);
+	return note_set(name, NOTE, text);
 }
 
 int group_note_get(const char *name, char *text, size_t size)
 {
 	return note_get(name, NOTE, text, size);
-}
-
-int group_owner_set(const char *name, const char *owner)
-{
-	return note_set(name, NOTE_OWNER, owner, 0);
-}
-
-int group_owner_get(const char *name, char *owner, size_t size)
-{
-	return note_get(name, NOTE_OWNER, owner, size);
-}
-
-/* The outermost of this group and those around it that has such a note. Returns whether there is one. */
-static int noted_find(const char *name, const char *key, char outer[GROUP_NAME_BYTES])
-{
-	char text[GROUP_NOTE_BYTES];
-
-	for (size_t end = NAME_LENGTH; end <= strlen(name); end += strlen(INNER) + NAME_LENGTH) {
-		snprintf(outer, GROUP_NAME_BYTES, "%.*s", (int)end, name);
-		if (note_get(outer, key, text, sizeof text) == 0 && *text)
-			return 1;
-	}
-	return 0;
-}
-
-int group_is_owned(pid_t pid, const char *except)
-{
-	char text[CGROUP_BYTES], outer[GROUP_NAME_BYTES];
-	const char *own = own_find(pid, ":name=holdfast:/", text) ?: "";
-
-	return noted_find(own, NOTE_OWNER, outer) && strncmp(own, except, strlen(except)) != 0;
 }
 
 /* ---- making one ---- */
@@ -294,7 +239,7 @@ static void unified_make(const char *name)
 	    snprintf(path, sizeof path, "./%s/%s", own, name + strlen(name) - NAME_LENGTH) <
 		    (int)sizeof path &&
 	    (mkdirat(unified, path, 0755) == 0 || errno == EEXIST) &&
-	    note_set(name, NOTE_PATH, path, 0))
+	    note_set(name, NOTE_PATH, path))
 		unlinkat(unified, path, AT_REMOVEDIR);
 }
 

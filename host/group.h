@@ -36,9 +36,6 @@ int group_is_known(void);
 /* Is that process, or with 0 this one, in one of them? It needs no group_begin(). */
 int group_is_inside(pid_t pid);
 
-/* The service of systemd that has this process, as "nginx.service". Returns whether there is one. */
-int group_service_of(pid_t pid, char *service, size_t size);
-
 /* Make a group; `name` is filled in. It is inside the group of this process, if that is in one: a command
  * that runs `holdfast lock run` itself has ended only when that one's command has. */
 int group_make(char name[GROUP_NAME_BYTES], struct err *err);
@@ -103,13 +100,6 @@ int group_hold(const char *name);
 /* Text that goes with the group and ends with it. 0, or -errno (-ENODATA: none; -ERANGE: longer). */
 int group_note_set(const char *name, const char *text);
 int group_note_get(const char *name, char *text, size_t size);
-
-/* Likewise, for the package that has the group; "": none has it any more. */
-int group_owner_set(const char *name, const char *owner);
-int group_owner_get(const char *name, char *owner, size_t size);
-
-/* Is that process in the group of a package, and not in the group `except` or inside it? */
-int group_is_owned(pid_t pid, const char *except);
 
 /* The group belongs to no lock any more, whatever runs in it. */
 void group_note_remove(const char *name);

@@ -12,7 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "failover/client/awake_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 #include "host/net/netlink_io.h"
@@ -42,10 +41,10 @@ static int orphan_judge(const struct ip_connection *connection, uint64_t group, 
 /* Returns 0 or an errno. */
 static int orphans_reset(int wait_ms)
 {
-	const mono_t until = awake_after(wait_ms);
+	const mono_t until = mono_add_ms(clock_now(), wait_ms);
 
 	for (;;) {
-		struct search search = { .is_final = mono_reached(awake_now(), until) };
+		struct search search = { .is_final = mono_reached(clock_now(), until) };
 		const int rc = netlink_orphans(orphan_judge, &search);
 
 		if (rc || search.is_final || !search.found)
