@@ -109,11 +109,6 @@ const char *package_address_cut(const char *text, char address[PACKAGE_ADDRESS_B
 /* Do two resources of one kind take the same address, volumes and mount point, bound in the same way, and two agents the same device, instance and pid file? */
 int package_resources_take_the_same(const struct resource *a, const struct resource *b);
 
-/* The value of a parameter, if the resource is an OCF agent with this file name, or its script of Heartbeat 1.
- * NULL: it is not, has no such parameter, or its value is empty or withheld. */
-const char *package_agent_setting(const struct resource *resource, const char *agent,
-				  const char *name);
-
 /* Of a file system, or of the agent Filesystem; else NULL. */
 const char *package_mount_point(const struct resource *r);
 const char *package_mount_options(const struct resource *r);

@@ -90,13 +90,6 @@ static int services_clash(const struct resource *a, const struct resource *b)
 	return name && other && length == other_length && strncmp(name, other, length) == 0;
 }
 
-const char *package_agent_setting(const struct resource *resource, const char *agent,
-				  const char *name)
-{
-	return strcmp(known_agent(resource)->name, agent) == 0 ? agent_parameter(resource, name)
-							       : nullptr;
-}
-
 /* What a resource takes, by itself or as one of the usual agents for that; NULL: nothing. */
 
 /* The servers behind an LVS director have its address too, on their loopback interface. */

@@ -75,7 +75,7 @@ is_untold() { ! is_told; }
 	run -11 on b holdfast-keeper --after-crash "$(on b sh -c 'grep -l symlink /var/lib/holdfast/packages/*.started')"
 	has b link
 	# Nor is an instance stopped that runs without a record.
-	on b sh -c 'mv $(grep -l symlink /var/lib/holdfast/packages/*.started) /run/record'
+	on b mv "$(on b sh -c 'grep -l symlink /var/lib/holdfast/packages/*.started')" /run/record
 	run -12 on b holdfast-keeper --after-crash /run/record
 	has b link
 }
