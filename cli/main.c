@@ -20,6 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/format.h"
 #include "base/nearest.h"
 #include "cli/agent/cmd_agent.h"
 #include "cli/arbiter/cmd_arbiter.h"
@@ -266,12 +267,9 @@ static int command_unknown(const struct cli *cli, const char *word)
 static int command_missing(const struct cli *cli)
 {
 	char names[HELP_BYTES] = "";
-	size_t used = 0;
 
-	for (const struct command *c = cli->command->subcommands; c->name && used < sizeof names;
-	     c++)
-		used += (size_t)snprintf(names + used, sizeof names - used, "%s%s",
-					 used ? ", " : "", c->name);
+	for (const struct command *c = cli->command->subcommands; c->name; c++)
+		text_join(names, sizeof names, ", ", "%s", c->name);
 	return cli_usage(cli, "which subcommand? There are: %s", names);
 }
 
@@ -288,7 +286,7 @@ static int command_enter(struct cli *cli, const char *name)
 		return command_unknown(cli, name);
 	cli->command = next;
 	cli->takes_disks |= next->takes_disks;
-	snprintf(cli->name + strlen(cli->name), sizeof cli->name - strlen(cli->name), " %s", name);
+	text_append(cli->name, sizeof cli->name, " %s", name);
 	return 0;
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/bigendian.h"
+#include "base/format.h"
 
 /* One row a command. */
 static const struct command_row {
@@ -104,15 +105,6 @@ size_t pr_initiator_out(const struct pr_initiator *initiator, uint8_t *data, siz
 	}
 }
 
-static int hex_value(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 /* 1 to 2 * bytes digits as a number, right-aligned in out. -1 when it is none. */
 static int hex_read(const char *text, size_t length, uint8_t *out, size_t bytes)
 {
@@ -121,7 +113,7 @@ static int hex_read(const char *text, size_t length, uint8_t *out, size_t bytes)
 	memset(out, 0, bytes);
 	for (size_t i = 0; i < length; i++) {
 		size_t nibble = 2 * bytes - length + i;
-		int value = hex_value(text[i]);
+		int value = hex_digit(text[i]);
 
 		if (value < 0)
 			return -1;

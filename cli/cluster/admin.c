@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/format.h"
 #include "cli/cluster/admin_wait.h"
 #include "cli/common/ask.h"
 #include "cli/common/members.h"
@@ -406,12 +407,9 @@ json_t *admin_node(const struct admin *admin, unsigned node)
 
 const char *admin_names(const struct admin *admin, nodes_t nodes, char text[ADMIN_NAMES_BYTES])
 {
-	size_t used = 0;
-
-	snprintf(text, ADMIN_NAMES_BYTES, "nobody");
+	snprintf(text, ADMIN_NAMES_BYTES, "%s", nodes ? "" : "nobody");
 	FOR_EACH_NODE (n, nodes)
-		used += (size_t)snprintf(text + used, ADMIN_NAMES_BYTES - used, "%s%s",
-					 used ? ", " : "", admin->names[n]);
+		text_join(text, ADMIN_NAMES_BYTES, ", ", "%s", admin->names[n]);
 	return text;
 }
 

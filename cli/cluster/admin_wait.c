@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <unistd.h>
 
+#include "base/format.h"
 #include "cli/common/members.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "host/clock.h"
@@ -68,12 +69,10 @@ bool admin_log_is_blocked(char *why, size_t size)
 		const char *name = json_string_value(member);
 		const json_t *status = json_object_get(statuses, name);
 		const char *trouble = status ? member_text(status, "unsaved") : "no answer";
-		const size_t used = strlen(why);
 
 		unable += status && trouble[0];
 		if (trouble[0])
-			snprintf(why + used, size - used, "%s%s: %s", used ? "; " : "", name,
-				 trouble);
+			text_join(why, size, "; ", "%s: %s", name, trouble);
 	}
 	return unable && unable == member_count(own, "members");
 }

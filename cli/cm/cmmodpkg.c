@@ -2,6 +2,7 @@
  *
  * cmmodpkg.c - change the switching of packages, their maintenance mode or their restarts.
  */
+#include "base/format.h"
 #include "cli/package/change.h"
 #include "cli/package/probe.h"
 
@@ -58,15 +59,11 @@ static void barred_tell(struct admin *admin, const char *name)
 
 	json_array_foreach (json_object_get(member_named(survey, "packages", name), "nodes"), i,
 			    copy) {
-		const size_t named = strlen(names), flagged = strlen(flags);
-
 		if (!json_is_false(json_object_get(copy, "switching")) ||
 		    member_is_true(copy, "unlisted"))
 			continue;
-		snprintf(names + named, sizeof names - named, "%s%s", named ? ", " : "",
-			 member_text(copy, "name"));
-		snprintf(flags + flagged, sizeof flags - flagged, " -n %s",
-			 member_text(copy, "name"));
+		text_join(names, sizeof names, ", ", "%s", member_text(copy, "name"));
+		text_append(flags, sizeof flags, " -n %s", member_text(copy, "name"));
 	}
 	if (names[0])
 		admin_say(admin, "next",

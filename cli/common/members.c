@@ -4,8 +4,9 @@
  */
 #include "cli/common/members.h"
 
-#include <stdio.h>
 #include <stdlib.h>
+
+#include "base/format.h"
 
 static const char *item_text(const json_t *item)
 {
@@ -47,11 +48,8 @@ const char *member_list(const json_t *object, const char *key, char *text, size_
 	size_t i;
 
 	text[0] = '\0';
-	json_array_foreach (json_object_get(object, key), i, item) {
-		const size_t used = strlen(text);
-
-		snprintf(text + used, size - used, "%s%s", i ? ", " : "", item_text(item));
-	}
+	json_array_foreach (json_object_get(object, key), i, item)
+		text_append(text, size, "%s%s", i ? ", " : "", item_text(item));
 	return text;
 }
 

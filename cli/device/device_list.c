@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <string.h>
 
+#include "base/format.h"
 #include "cli/common/options.h"
 #include "cli/common/output.h"
 #include "cli/device/cmd_device.h"
@@ -25,12 +26,9 @@ const struct option_row device_list_options[] = {
 static void tested_text(const struct profile *profile, char *text, size_t size)
 {
 	text[0] = '\0';
-	for (size_t i = 0; i < profile->tests_count; i++) {
-		size_t length = strlen(text);
-
-		snprintf(text + length, size - length, "%s%s: %s", i > 0 ? "; " : "",
-			 profile_tested_word(profile->tests[i].kind), profile->tests[i].text);
-	}
+	for (size_t i = 0; i < profile->tests_count; i++)
+		text_join(text, size, "; ", "%s: %s", profile_tested_word(profile->tests[i].kind),
+			  profile->tests[i].text);
 }
 
 static void matches_text(const struct profile *profile, char *text, size_t size)
@@ -38,12 +36,8 @@ static void matches_text(const struct profile *profile, char *text, size_t size)
 	char oid[OID_TEXT_MAX];
 
 	snprintf(text, size, "%s", profile->matches_count ? "" : "device= only");
-	for (size_t i = 0; i < profile->matches_count; i++) {
-		size_t length = strlen(text);
-
-		snprintf(text + length, size - length, "%s%s", i > 0 ? " " : "",
-			 oid_write(&profile->matches[i], oid));
-	}
+	for (size_t i = 0; i < profile->matches_count; i++)
+		text_join(text, size, " ", "%s", oid_write(&profile->matches[i], oid));
 }
 
 enum { CELL_BYTES = 1024 };

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/format.h"
 #include "cli/common/output.h"
 #include "cli/disk/cmd_disk.h"
 #include "cli/disk/disk_session.h"
@@ -29,12 +30,6 @@ static const char *number(uint64_t value, char text[NUMBER_BYTES])
 	return text;
 }
 
-static void hex(const uint8_t *bytes, size_t count, char *text)
-{
-	for (size_t i = 0; i < count; i++)
-		snprintf(text + 2 * i, 3, "%02x", bytes[i]);
-}
-
 /* ---- superblocks ---- */
 
 static void disk_print(struct show *show, const struct session_disk *disk)
@@ -48,7 +43,7 @@ static void disk_print(struct show *show, const struct session_disk *disk)
 
 	snprintf(id, sizeof id, "%016" PRIx64, super->head.cluster);
 	cluster_key_print_text(super->key_print, key);
-	hex(super->disk_uuid, DISK_UUID_BYTES, uuid);
+	hex_write(super->disk_uuid, DISK_UUID_BYTES, uuid);
 	session_time_text(super->created_s, when);
 	output_line(out, STYLE_PLAIN, "%s: disk %u of %u of cluster \"%s\" (%s)",
 		    disk_name(disk->disk), super->disk_index, super->disks_count,
@@ -144,7 +139,7 @@ static void node_print(struct show *show, const struct heartbeat_record *beat)
 	int is_test = beat->flags & SLOT_FLAG_LINK_TEST;
 	json_t *object = json_object();
 
-	hex(beat->machine, MACHINE_ID_BYTES, machine);
+	hex_write(beat->machine, MACHINE_ID_BYTES, machine);
 	output_row(out,
 		   (const struct output_cell[]){
 			   { number(beat->head.node, node), STYLE_PLAIN },

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/format.h"
 #include "cli/common/output.h"
 #include "cli/disk/cmd_disk.h"
 #include "cli/disk/disk_session.h"
@@ -56,20 +57,18 @@ static void noted(const struct hb_note *note, void *context)
 static void node_tell(struct watch *watch, uint16_t node, const struct hb_peer *peer, char *line,
 		      size_t size)
 {
-	size_t length = strlen(line);
 	int64_t silent_ms = mono_diff_ms(peer->changed_at, clock_now());
 	json_t *object = json_object();
 
 	if (peer->state == HB_PEER_ALIVE)
-		snprintf(line + length, size - length, "  %u %s %" PRIu64, node, peer->last.name,
-			 peer->last.head.sequence);
+		text_append(line, size, "  %u %s %" PRIu64, node, peer->last.name,
+			    peer->last.head.sequence);
 	else
-		snprintf(line + length, size - length, "  %u %s %s %" PRId64 " s", node,
-			 peer->last.name,
-			 peer->state == HB_PEER_SUSPECT && !peer->was_alive
-				 ? "not seen alive"
-				 : hb_peer_state_word(peer->state),
-			 silent_ms / 1000);
+		text_append(line, size, "  %u %s %s %" PRId64 " s", node, peer->last.name,
+			    peer->state == HB_PEER_SUSPECT && !peer->was_alive
+				    ? "not seen alive"
+				    : hb_peer_state_word(peer->state),
+			    silent_ms / 1000);
 	object_put_text(&watch->out, object, "kind", "node");
 	object_put_integer(&watch->out, object, "node", node);
 	object_put_text(&watch->out, object, "name", peer->last.name);

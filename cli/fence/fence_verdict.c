@@ -12,6 +12,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/format.h"
 #include "base/hostlist.h"
 #include "cli/common/date.h"
 
@@ -109,13 +110,9 @@ static struct output_cell leg_past_cell(const struct verdict *v,
 static void leg_label_named(const struct fence_conf *conf, const struct fence_leg *leg,
 			    const struct fencer_leg_report *report, char *out, size_t size)
 {
-	size_t used;
-
 	fence_leg_label(conf, leg, out, size);
-	used = strlen(out);
-	for (size_t i = 0; report->found && i < report->found->names_count && used < size; i++)
-		used += (size_t)snprintf(out + used, size - used, " \"%s\"",
-					 report->found->names[i].name);
+	for (size_t i = 0; report->found && i < report->found->names_count; i++)
+		text_append(out, size, " \"%s\"", report->found->names[i].name);
 }
 
 static void warned_add(struct warned *warned, const char *target, const char *label)
@@ -443,17 +440,13 @@ static void verdict_lines_show(struct verdict *v, size_t passed, size_t proven, 
 
 static void warned_show(struct verdict *v, const struct warned *warned, const char *what)
 {
-	char list[FENCE_LIST_MAX];
-	size_t used = 0;
+	char list[FENCE_LIST_MAX] = "";
 
 	if (warned->count == 0)
 		return;
-	list[0] = '\0';
-	for (size_t i = 0; warned->count <= WARNED_MAX && i < warned->count && used < sizeof list;
-	     i++)
-		used += (size_t)snprintf(list + used, sizeof list - used, "%s%s by %s",
-					 i ? ", " : "", warned->first[i].target,
-					 warned->first[i].label);
+	for (size_t i = 0; warned->count <= WARNED_MAX && i < warned->count; i++)
+		text_join(list, sizeof list, ", ", "%s by %s", warned->first[i].target,
+			  warned->first[i].label);
 	if (warned->count > WARNED_MAX)
 		hostlist_fold(warned->targets, warned->targets_count, list, sizeof list);
 	output_line(&v->run->out, STYLE_WARN,

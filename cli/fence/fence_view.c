@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/format.h"
 #include "cli/fence/fence.h"
 
 /* What stands for a secret wherever options are shown. */
@@ -22,20 +23,19 @@ void fence_level_label(const struct fence_conf *conf, const struct fencer_target
 {
 	const struct fence_target *target = &conf->targets[report->target];
 	const char *joint = "";
-	size_t used;
 
 	out[0] = '\0';
 	if (report->level == 0)
 		return;
-	used = (size_t)snprintf(out, size, "level %u ", report->level);
-	for (size_t i = 0; i < report->legs_count && used < size; i++) {
+	snprintf(out, size, "level %u ", report->level);
+	for (size_t i = 0; i < report->legs_count; i++) {
 		const struct fence_leg *leg = &target->legs[report->legs[i].leg];
 		char label[FENCE_LABEL_MAX];
 
 		if (leg->level != report->level)
 			continue;
 		fence_leg_label(conf, leg, label, sizeof label);
-		used += (size_t)snprintf(out + used, size - used, "%s%s", joint, label);
+		text_append(out, size, "%s%s", joint, label);
 		joint = " + ";
 	}
 }
@@ -144,7 +144,6 @@ static const char *fence_option_shown(const struct fence_kv *option)
 char *fence_options_text(const struct fence_device *device)
 {
 	size_t size = 1;
-	size_t used = 0;
 	char *text;
 
 	for (size_t i = 0; i < device->options_count; i++)
@@ -152,9 +151,8 @@ char *fence_options_text(const struct fence_device *device)
 			strlen(fence_option_shown(&device->options[i])) + 2;
 	text = calloc(1, size);
 	for (size_t i = 0; text && i < device->options_count; i++)
-		used += (size_t)snprintf(text + used, size - used, "%s%s=%s", i ? " " : "",
-					 device->options[i].key,
-					 fence_option_shown(&device->options[i]));
+		text_join(text, size, " ", "%s=%s", device->options[i].key,
+			  fence_option_shown(&device->options[i]));
 	return text;
 }
 

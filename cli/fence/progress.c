@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/format.h"
 #include "cli/common/output.h"
 #include "cli/fence/fence.h"
 #include "host/clock.h"
@@ -62,16 +63,15 @@ static int devices_at_work(const struct progress *progress, size_t target, char 
 	const struct fence_target *what = &progress->conf->targets[target];
 	unsigned level = progress->phases[target].level;
 	int is_human = 0;
-	size_t used = 0;
 
 	out[0] = '\0';
-	for (size_t i = 0; i < what->legs_count && used < size; i++) {
+	for (size_t i = 0; i < what->legs_count; i++) {
 		char label[FENCE_LABEL_MAX];
 
 		if (what->legs[i].level != level)
 			continue;
 		fence_leg_label(progress->conf, &what->legs[i], label, sizeof label);
-		used += (size_t)snprintf(out + used, size - used, "%s%s", used ? " + " : "", label);
+		text_join(out, size, " + ", "%s", label);
 		is_human |= fence_device_is_human(&progress->conf->devices[what->legs[i].device]);
 	}
 	return is_human;

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "base/format.h"
 #include "base/text.h"
 #include "cli/common/output.h"
 #include "host/json.h"
@@ -20,17 +21,11 @@ enum {
 static void members_text(const json_t *answer, char *text, size_t size)
 {
 	const json_t *item;
-	size_t i, at = 0;
+	size_t i;
 
 	text[0] = '\0';
-	json_array_foreach (json_object_get(answer, "members"), i, item) {
-		int length = snprintf(text + at, size - at, "%s%" JSON_INTEGER_FORMAT, i ? "," : "",
-				      json_integer_value(item));
-
-		if (length < 0 || at + (size_t)length >= size)
-			return;
-		at += (size_t)length;
-	}
+	json_array_foreach (json_object_get(answer, "members"), i, item)
+		text_join(text, size, ",", "%lld", json_integer_value(item));
 }
 
 static void decision_text(const json_t *answer, char *text, size_t size)

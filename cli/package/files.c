@@ -10,8 +10,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "cli/package/batches.h"
+#include "base/format.h"
 #include "cli/cluster/admin_wait.h"
+#include "cli/package/batches.h"
 #include "cli/package/claims.h"
 #include "cli/package/differences.h"
 #include "cli/package/parameters.h"
@@ -68,17 +69,15 @@ static char *trusted_load(struct admin *admin, const char *path, enum line_synta
 static void ignored_tell(struct admin *admin, const struct cluster_ignored *ignored, unsigned count,
 			 const char *path)
 {
-	char names[1024];
-	size_t used = 0;
+	char names[1024] = "";
 
-	for (unsigned i = 0; i < count && used < sizeof names; i++)
+	for (unsigned i = 0; i < count; i++)
 		if (cm_given.is_verbose || count == 1)
 			admin_say(admin, "note", "%s:%u: note: %s has no effect: %s", path,
 				  ignored[i].line, ignored[i].name, ignored[i].why);
 		else
-			used += (size_t)snprintf(names + used, sizeof names - used, "%s%s",
-						 used ? ", " : "", ignored[i].name);
-	if (used)
+			text_join(names, sizeof names, ", ", "%s", ignored[i].name);
+	if (names[0])
 		admin_say(admin, "note",
 			  "%s: note: these have no effect: %s; cmcheckconf -v tells why", path,
 			  names);

@@ -2,8 +2,8 @@
  *
  * package_list.c - `holdfast package list`: which packages there are, and where they run.
  */
-#include <stdarg.h>
 
+#include "base/format.h"
 #include "cli/package/cmd_package.h"
 #include "cluster/client/clusterd_client_io.h"
 
@@ -59,18 +59,6 @@ static void copies_mark(struct admin *admin, json_t *survey)
 	}
 }
 
-__attribute__((format(printf, 3, 4))) static void remark_append(char *text, size_t size,
-								const char *format, ...)
-{
-	va_list values;
-
-	if (text[0])
-		snprintf(text + strlen(text), size - strlen(text), "; ");
-	va_start(values, format);
-	vsnprintf(text + strlen(text), size - strlen(text), format, values);
-	va_end(values);
-}
-
 /* The failures on nodes where it may still start. Status tells of the other nodes. */
 static void failures_append(const json_t *package, char *text, size_t size)
 {
@@ -81,8 +69,8 @@ static void failures_append(const json_t *package, char *text, size_t size)
 		const long long count = member_number(copy, "failures");
 
 		if (count && member_is_true(copy, "switching"))
-			remark_append(text, size, "%lld failure%s on %s", count,
-				      count == 1 ? "" : "s", member_text(copy, "name"));
+			text_join(text, size, "; ", "%lld failure%s on %s", count,
+				  count == 1 ? "" : "s", member_text(copy, "name"));
 	}
 }
 
@@ -180,13 +168,14 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		words = "last known state; the cluster does not monitor a detached package";
 	snprintf(text, size, "%s", words);
 	if (member_text(package, "down")[0])
-		remark_append(text, size, "its resource %s is down", member_text(package, "down"));
+		text_join(text, size, "; ", "its resource %s is down",
+			  member_text(package, "down"));
 	if (member_text(package, "unlinked")[0])
-		remark_append(text, size, "its address %s has no link",
-			      member_text(package, "unlinked"));
+		text_join(text, size, "; ", "its address %s has no link",
+			  member_text(package, "unlinked"));
 	if (member_is_true(package, "outdated"))
-		remark_append(text, size,
-			      "runs with its previous configuration until its next start");
+		text_join(text, size, "; ",
+			  "runs with its previous configuration until its next start");
 	failures_append(package, text, size);
 	return text;
 }

@@ -5,6 +5,7 @@
 #include "cli/package/packages.h"
 
 #include "base/forecast.h"
+#include "base/format.h"
 #include "base/text.h"
 #include "cli/cluster/admin_wait.h"
 #include "cli/common/completion.h"
@@ -359,11 +360,10 @@ void package_reason(const json_t *package, int of_failures, char *text, size_t s
 		json_decref(here);
 	}
 	json_object_foreach (sayers, words, nodes) {
-		const size_t used = strlen(text);
 		char names[ADMIN_NAMES_BYTES];
 
-		snprintf(text + used, size - used, "%son %s: %s", used ? "; " : "",
-			 member_list(sayers, words, names, sizeof names), words);
+		text_join(text, size, "; ", "on %s: %s",
+			  member_list(sayers, words, names, sizeof names), words);
 	}
 	if (!text[0])
 		snprintf(text, size, "%s", member_text(package, "why"));

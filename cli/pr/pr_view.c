@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "base/format.h"
+
 /* Key, and what it would mean if it were one of ours (rule S10). */
 static void key_put(struct output *out, json_t *object, uint64_t key)
 {
@@ -184,8 +186,7 @@ void pr_view_capabilities(struct output *out, const struct pr_capabilities *capa
 	for (unsigned type = 1; type < 16; type++) {
 		if (!(capabilities->types & 1u << type))
 			continue;
-		snprintf(words + strlen(words), sizeof words - strlen(words), "%s%s",
-			 words[0] ? " " : "", pr_type_word(type));
+		text_join(words, sizeof words, " ", "%s", pr_type_word(type));
 		if (json_array_append_new(types, json_string(pr_type_word(type))) != 0)
 			out->lost = 1;
 	}

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/format.h"
 #include "base/text.h"
 #include "cli/watchdog/watchdog.h"
 
@@ -112,11 +113,8 @@ int watchdog_boot_was_reset(int64_t boot_status)
 
 void watchdog_boot_words(int64_t boot_status, char *out, size_t size)
 {
-	size_t length = 0;
-
 	out[0] = '\0';
 	for (size_t i = 0; i < sizeof boot_bits / sizeof boot_bits[0]; i++)
-		if (boot_status > 0 && boot_status & boot_bits[i].bit && length < size)
-			length += (size_t)snprintf(out + length, size - length, "%s%s",
-						   length ? ", " : "", boot_bits[i].words);
+		if (boot_status > 0 && boot_status & boot_bits[i].bit)
+			text_join(out, size, ", ", "%s", boot_bits[i].words);
 }

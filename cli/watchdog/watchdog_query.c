@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/format.h"
 #include "cli/watchdog/watchdog.h"
 
 enum {
@@ -236,11 +237,11 @@ static void item_object(struct output *out, const struct query_item *item)
 static size_t command_make(const struct query_item *items, size_t count, char *out, size_t size)
 {
 	int timeout_s = TIMEOUT_WANTED_S, hardware = 0, nowayout = 0;
-	size_t used = 0, length;
+	size_t used = 0;
 
 	for (size_t i = 0; i < count; i++)
 		hardware |= item_is_usable(&items[i]) && !items[i].facts.is_software;
-	length = (size_t)snprintf(out, size, "watchdogd");
+	snprintf(out, size, "watchdogd");
 	for (size_t i = 0; i < count && used < USED_MAX; i++) {
 		const struct watch_sysfs *facts = &items[i].facts;
 
@@ -252,11 +253,9 @@ static size_t command_make(const struct query_item *items, size_t count, char *o
 			timeout_s = facts->max_s;
 		if (timeout_s < facts->min_s)
 			timeout_s = facts->min_s;
-		length += (size_t)snprintf(out + length, size - length, " --device %s",
-					   facts->path);
+		text_append(out, size, " --device %s", facts->path);
 	}
-	snprintf(out + length, size - length, " --timeout %d%s", timeout_s,
-		 nowayout ? " --accept-nowayout" : "");
+	text_append(out, size, " --timeout %d%s", timeout_s, nowayout ? " --accept-nowayout" : "");
 	return used;
 }
 

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "base/format.h"
+
 enum {
 	/* RMCP header, table 13-8 */
 	RMCP_BYTES = 4,
@@ -235,17 +237,6 @@ const char *ipmi_suite_objection(const struct ipmi_suite *suite)
 	if (suite->confidentiality >= IPMI_CONF_XRC4_128)
 		return "needs xRC4 encryption, which the OpenIPMI library lacks";
 	return NULL;
-}
-
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
 }
 
 int ipmi_key_read(const char *text, uint8_t key[IPMI_KEY_BYTES_MAX])

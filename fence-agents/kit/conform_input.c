@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/format.h"
 #include "fence-agents/kit/conform_run.h"
 
 /* Pacemaker gives up on metadata after this long. */
@@ -66,8 +67,7 @@ static int actions_declared(const struct conform *conform, const char *const *na
 	length = strlen(happened);
 	for (; *names; names++)
 		if (!conform_action_declared(&conform->metadata, *names))
-			snprintf(happened + strlen(happened), size - strlen(happened), " %s",
-				 *names);
+			text_append(happened, size, " %s", *names);
 	if (happened[length])
 		return 0;
 	happened[0] = '\0';

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/format.h"
 #include "base/text.h"
 #include "fence-agents/kit/conform_proc.h"
 #include "host/clock.h"
@@ -183,19 +184,6 @@ static void input_build(struct conform *conform, const struct shot_spec *spec, s
 	input_raw(input, spec->tail);
 }
 
-static void what_add(char *what, size_t size, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
-
-static void what_add(char *what, size_t size, const char *fmt, ...)
-{
-	size_t length = strlen(what);
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(what + length, size - length, fmt, ap);
-	va_end(ap);
-}
-
 /* "action=off, plug=x": what was different from the plain request. */
 static void what_build(const struct shot_spec *spec, char *what, size_t size)
 {
@@ -205,35 +193,35 @@ static void what_build(const struct shot_spec *spec, char *what, size_t size)
 	what[0] = '\0';
 	if (spec->head) {
 		text_clean(raw, sizeof raw, spec->head, strlen(spec->head));
-		what_add(what, size, "\"%s\"", raw);
+		text_append(what, size, "\"%s\"", raw);
 		comma = ", ";
 	}
 	if (spec->action) {
-		what_add(what, size, "%s%s=%s", comma,
-			 spec->action_key ? spec->action_key : "action", spec->action);
+		text_append(what, size, "%s%s=%s", comma,
+			    spec->action_key ? spec->action_key : "action", spec->action);
 		comma = ", ";
 	}
 	for (size_t i = 0; i < SHOT_EDITS_MAX && spec->edits[i].key; i++) {
 		const struct shot_edit *edit = &spec->edits[i];
 
 		if (!edit->value)
-			what_add(what, size, "%swithout %s", comma, edit->key);
+			text_append(what, size, "%swithout %s", comma, edit->key);
 		else
-			what_add(what, size, "%s%s=%s", comma, edit->key,
-				 conform_option_is_secret(edit->key) ? "*****" : edit->value);
+			text_append(what, size, "%s%s=%s", comma, edit->key,
+				    conform_option_is_secret(edit->key) ? "*****" : edit->value);
 		comma = ", ";
 	}
 	if (spec->tail) {
 		text_clean(raw, sizeof raw, spec->tail, strlen(spec->tail));
-		what_add(what, size, "%s\"%s\"", comma, raw);
+		text_append(what, size, "%s\"%s\"", comma, raw);
 	}
 	if (!spec->action)
-		what_add(what, size, spec->bare ? "nothing" : "%sno action", comma);
-	what_add(what, size, spec->by_argv ? " on the command line" : " on stdin");
+		text_append(what, size, spec->bare ? "nothing" : "%sno action", comma);
+	text_append(what, size, spec->by_argv ? " on the command line" : " on stdin");
 	if (spec->extra_argument)
-		what_add(what, size, " with %s", spec->extra_argument);
+		text_append(what, size, " with %s", spec->extra_argument);
 	if (spec->bare)
-		what_add(what, size, " (no other option)");
+		text_append(what, size, " (no other option)");
 }
 
 /* ---- one run ---- */

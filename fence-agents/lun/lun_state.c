@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/crc32c.h"
+#include "base/format.h"
 #include "host/clock.h"
 #include "host/file.h"
 #include "host/machine.h"
@@ -197,8 +198,7 @@ int lun_state_open(struct lun_state *state, const char *folder, uint32_t cluster
 	rc = machine_identify(machine, boot, err);
 	if (rc)
 		return rc;
-	for (size_t i = 0; i < sizeof boot; i++)
-		snprintf(state->boot + 2 * i, 3, "%02x", boot[i]);
+	hex_write(boot, sizeof boot, state->boot);
 	if (writes) {
 		if (folder_make(folder, FOLDER_UNLISTED) != 0)
 			return state_error(state, err, "cannot make the folder");

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/format.h"
 #include "fence-agents/pdu/list_lock.h"
 #include "fence-agents/pdu/outlet_owner.h"
 #include "fence-agents/pdu/pdu_options.h"
@@ -195,12 +196,9 @@ static int session_start(struct fence_ctx *ctx, struct pdu_agent *agent,
 		if (rc != RC_UNREACHABLE && rc != RC_AUTH)
 			break;
 	}
-	if (!fence_opt(ctx, "snmp_version") && attempts[count - 1].version == PROFILE_V3) {
-		const size_t used = strlen(first.next);
-
-		snprintf(first.next + used, sizeof first.next - used,
-			 "%sif the login is not for SNMP 3, set snmp_version=1", used ? "; " : "");
-	}
+	if (!fence_opt(ctx, "snmp_version") && attempts[count - 1].version == PROFILE_V3)
+		text_join(first.next, sizeof first.next, "; ",
+			  "if the login is not for SNMP 3, set snmp_version=1");
 	return fail(ctx, &first);
 }
 

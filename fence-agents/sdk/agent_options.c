@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/format.h"
 #include "fence-agents/sdk/agent_internal.h"
 
 #define SECONDS_MAX 86400
@@ -428,11 +429,9 @@ static int value_fits(const struct fence_option *option, const char *text, char 
 	case FENCE_OPT_SELECT:
 		snprintf(want, want_bytes, "one of:");
 		for (const char *const *c = option->choices; *c; c++) {
-			size_t used = strlen(want);
-
 			if (strcasecmp(*c, text) == 0)
 				return 1;
-			snprintf(want + used, want_bytes - used, " %s", *c);
+			text_append(want, want_bytes, " %s", *c);
 		}
 		return 0;
 	}

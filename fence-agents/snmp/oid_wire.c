@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/format.h"
 #include "base/rc.h"
 
 #define ID_MAX INT64_C(4294967295)
@@ -52,12 +53,9 @@ int oid_read(const char *text, size_t length, struct oid *oid)
 
 char *oid_write(const struct oid *oid, char out[OID_TEXT_MAX])
 {
-	size_t used = 0;
-
 	out[0] = '\0';
 	for (size_t i = 0; i < oid->count; i++)
-		used += (size_t)snprintf(out + used, OID_TEXT_MAX - used, "%s%u", i ? "." : "",
-					 oid->ids[i]);
+		text_join(out, OID_TEXT_MAX, ".", "%u", oid->ids[i]);
 	return out;
 }
 

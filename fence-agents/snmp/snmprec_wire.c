@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "base/format.h"
 #include "base/rc.h"
 
 void snmp_var_text(struct snmp_var *var, const char *text, size_t length)
@@ -71,15 +72,6 @@ bool snmp_var_object(const struct snmp_var *var, struct oid *object)
 		return oid_read(text, length, object) == 0;
 	*object = var->object;
 	return true;
-}
-
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
 /* Pairs of hexadecimal digits; 0 when it is something else. */

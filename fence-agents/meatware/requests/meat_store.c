@@ -18,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/format.h"
 #include "base/text.h"
 #include "host/clock.h"
 #include "host/file.h"
@@ -204,8 +205,7 @@ static int id_make(char id[MEAT_ID_DIGITS + 1])
 
 	if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random)
 		return -1;
-	for (size_t i = 0; i < sizeof random; i++)
-		snprintf(id + 2 * i, 3, "%02x", random[i]);
+	hex_write(random, sizeof random, id);
 	return 0;
 }
 
