@@ -37,7 +37,7 @@ void fence_run_close(struct fence_run *run);
  * The list lives in *memory, which is the caller's to free in any case. */
 int fence_names_expand(const struct cli *cli, struct hostlist *names, void **memory);
 
-/* ---- subcommands; each is in the file of its name, and returns the exit status ---- */
+/* ---- subcommands; each returns the exit status ---- */
 
 int fence_agents_run(struct cli *cli);
 int fence_list_run(struct cli *cli);

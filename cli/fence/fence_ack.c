@@ -19,8 +19,6 @@
 #include "cli/fence/fence.h"
 #include "host/clock.h"
 
-#define AGENT_NAME "fence_meatware"
-
 /* ---- where requests are ---- */
 
 static void dir_add(struct ack *ack, const char *dir)
@@ -37,20 +35,13 @@ static void dir_add(struct ack *ack, const char *dir)
 	ack->stores[ack->stores_count++].fd = -1;
 }
 
-static int is_meatware(const struct fence_device *device)
-{
-	const char *slash = strrchr(device->agent, '/');
-
-	return strcmp(slash ? slash + 1 : device->agent, AGENT_NAME) == 0;
-}
-
 /* The directories that the cluster file names. */
 static void dirs_of_conf(struct ack *ack)
 {
 	for (size_t i = 0; i < ack->conf->devices_count; i++) {
 		const struct fence_device *device = &ack->conf->devices[i];
 
-		for (size_t j = 0; is_meatware(device) && j < device->options_count; j++)
+		for (size_t j = 0; fence_device_is_human(device) && j < device->options_count; j++)
 			if (strcmp(device->options[j].key, "dir") == 0)
 				dir_add(ack, device->options[j].value);
 	}

@@ -91,3 +91,23 @@ int fence_operate(const struct cli *cli, enum fencer_op op,
 	fence_run_close(&run);
 	return status;
 }
+
+int fence_status_run(struct cli *cli)
+{
+	return fence_operate(cli, FENCER_STATUS, fence_act);
+}
+
+int fence_on_run(struct cli *cli)
+{
+	return fence_operate(cli, FENCER_ON, fence_act);
+}
+
+int fence_off_run(struct cli *cli)
+{
+	return fence_operate(cli, FENCER_OFF, fence_act_cut);
+}
+
+int fence_reboot_run(struct cli *cli)
+{
+	return fence_operate(cli, FENCER_REBOOT, fence_act_cut);
+}

@@ -2,7 +2,6 @@
  *
  * package_list.c - `holdfast package list`: which packages there are, and where they run.
  */
-
 #include "base/format.h"
 #include "cli/package/cmd_package.h"
 #include "cluster/client/clusterd_client_io.h"

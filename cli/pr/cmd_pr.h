@@ -11,7 +11,7 @@
 
 extern const struct command pr_commands[];
 
-/* Each is in the file of its name, and returns the exit status. */
+/* Each returns the exit status. */
 int pr_keys_command(struct cli *cli);
 int pr_reservation_command(struct cli *cli);
 int pr_capabilities_command(struct cli *cli);

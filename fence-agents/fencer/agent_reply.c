@@ -46,6 +46,17 @@ static void reply_fail(struct agent_reply *reply, int rc, const char *fmt, ...)
 	reply->core.rc = rc;
 }
 
+static struct line trimmed(const char *text, size_t length)
+{
+	while (length > 0 && isspace((unsigned char)text[0])) {
+		text++;
+		length--;
+	}
+	while (length > 0 && isspace((unsigned char)text[length - 1]))
+		length--;
+	return (struct line){ text, length };
+}
+
 /* The line that ends before *end, without white space at its ends; moves *end to its start.
  * Returns 0 when there is none left. */
 static int line_before(const char *text, size_t *end, struct line *line)
@@ -60,11 +71,7 @@ static int line_before(const char *text, size_t *end, struct line *line)
 	while (from > 0 && text[from - 1] != '\n')
 		from--;
 	*end = from;
-	while (from < to && isspace((unsigned char)text[from]))
-		from++;
-	while (to > from && isspace((unsigned char)text[to - 1]))
-		to--;
-	*line = (struct line){ text + from, to - from };
+	*line = trimmed(text + from, to - from);
 	return 1;
 }
 
@@ -451,17 +458,6 @@ static void foreign_status(const struct child_result *result, struct agent_reply
 			foreign_status_fail(result, "OFF", reply);
 	}
 	reply->core.proof = reply->core.rc == 0 ? PROOF_PROVEN : PROOF_NONE;
-}
-
-static struct line trimmed(const char *text, size_t length)
-{
-	while (length > 0 && isspace((unsigned char)text[0])) {
-		text++;
-		length--;
-	}
-	while (length > 0 && isspace((unsigned char)text[length - 1]))
-		length--;
-	return (struct line){ text, length };
 }
 
 static int lines_equal(const struct line *a, const struct line *b)

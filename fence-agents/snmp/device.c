@@ -84,7 +84,7 @@ static int template_at(const struct device *device, const struct oid_template *t
 		  : 0;
 }
 
-static void value_take(const struct snmp_var *var, struct profile_value *value)
+void device_value_take(const struct snmp_var *var, struct profile_value *value)
 {
 	value->is_there = var->kind != SNMP_ABSENT;
 	value->is_known = snmp_var_number(var, &value->number);
@@ -264,7 +264,7 @@ int device_read(const struct device *device, const struct oid_index *index, enum
 		return rc;
 	for (size_t i = 0; i < OBJECTS; i++)
 		if (objects[i].where->is_set)
-			value_take(&vars[at++], objects[i].value);
+			device_value_take(&vars[at++], objects[i].value);
 	reading.has_status = vars[0].kind != SNMP_ABSENT;
 	if (reading.has_status && p->index.count == 1 && p->status_field < 0 &&
 	    !oid_template_uses(&p->status, 0))

@@ -99,6 +99,9 @@ struct device_probe {
 int device_probe(const struct device *device, const struct oid_index *index,
 		 struct device_probe *probe, struct err *err);
 
+/* Whether the object exists, and its number if it has one. */
+void device_value_take(const struct snmp_var *var, struct profile_value *value);
+
 /* A name out of an object's value: as shown (DEVICE_NAME_MAX) and as compared (DEVICE_CALL_MAX);
  * both stay as they are where there is none. */
 void device_name_take(const struct profile *profile, const struct snmp_var *var, char *name,

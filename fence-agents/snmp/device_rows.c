@@ -83,12 +83,6 @@ static struct device_row *row_get(struct walking *w, struct column *column,
 	return row_add(w, index);
 }
 
-static void value_take(const struct snmp_var *var, struct profile_value *value)
-{
-	value->is_there = var->kind != SNMP_ABSENT;
-	value->is_known = snmp_var_number(var, &value->number);
-}
-
 void device_name_take(const struct profile *profile, const struct snmp_var *var, char *name,
 		      char *call)
 {
@@ -154,16 +148,16 @@ static void row_take(struct walking *w, struct column *column, const struct snmp
 	switch (column->kind) {
 	case COLUMN_STATUS:
 		row->reading.has_status = 1;
-		value_take(var, &row->reading.status);
+		device_value_take(var, &row->reading.status);
 		break;
 	case COLUMN_PRESENT:
-		value_take(var, &row->reading.present);
+		device_value_take(var, &row->reading.present);
 		break;
 	case COLUMN_SWITCHABLE:
-		value_take(var, &row->reading.switchable);
+		device_value_take(var, &row->reading.switchable);
 		break;
 	case COLUMN_CHANGING:
-		value_take(var, &row->reading.changing);
+		device_value_take(var, &row->reading.changing);
 		break;
 	case COLUMN_NAME:
 		device_name_take(w->device->profile, var, row->names[column->name],
