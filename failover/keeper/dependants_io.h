@@ -13,7 +13,7 @@
 
 #include "failover/keeper/keeper.h"
 
-/* Wait until every package on this node that depends on the keeper's, directly or not, has halted.
+/* Wait until every package on this node that depends on the keeper's, directly or not, has ended.
  * Their processes are killed first, unless the end of the lease is about to do that.
  * RC_BUSY: one has not halted within the time of this call. */
 int dependants_end(const struct keeper *keeper, struct err *err);

@@ -34,7 +34,7 @@ static bool mounted_device(const struct keeper *keeper, const struct resource *r
 	return number[0] != '\0';
 }
 
-/* LVM suspends a volume for a moment, and resumes it itself. Returns false if it stays suspended. */
+/* LVM may have suspended the volume for a moment only. Returns false if it stays suspended. */
 static bool suspension_end(const char *number)
 {
 	const mono_t until = mono_add_ms(clock_now(), SUSPENDED_MS);
