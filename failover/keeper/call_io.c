@@ -373,7 +373,7 @@ void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core)
 	for (unsigned i = 1; i <= core->count; i++) {
 		const struct resource *resource = &keeper->package->resources[i - 1];
 
-		if (driver_of(resource)->kill && core->items[i].is_touched &&
+		if (driver_of(resource)->kill && core->items[i].needs_stop &&
 		    !core->items[i].skips_stop && child_fork() == 0) {
 			alarm(KILL_SECONDS);
 			_exit(driver_of(resource)->kill(keeper, resource, &err) != 0);

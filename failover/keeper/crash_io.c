@@ -159,7 +159,7 @@ void crash_records_drop(const struct keeper_core *core)
 		/* Only an agent that has worked here has also undone the work of earlier boots. */
 		const char *boots = item->has_started ? "*" : boot;
 
-		if (needs_record(package, agent) && !item->is_touched)
+		if (needs_record(package, agent) && !item->needs_stop)
 			records_each(record_path(path, package, agent, boots), record_drop);
 	}
 	_exit(0);

@@ -15,7 +15,7 @@ void keep_init(struct keeper_core *core, const struct package *package)
 	core->run.phase = COPY_STARTING;
 	core->order.stop_by = core->force_at = core->revoke_at = MONO_NEVER;
 	core->traits[0] = keep_traits_of(package, nullptr);
-	core->items[0].is_touched = core->items[0].skips_stop = true;
+	core->items[0].needs_stop = core->items[0].skips_stop = true;
 	for (unsigned i = 1; i <= core->count; i++) {
 		core->traits[i] = keep_traits_of(package, keep_resource(core, i));
 		core->items[i].restarts_max = keep_resource(core, i)->restarts;
@@ -98,7 +98,7 @@ static void item_order_take(struct keeper_core *core, unsigned item, const struc
 	it->is_excused |= order->is_maintained;
 	if ((attaches || leaves_maintenance) && !core->traits[item].is_unmonitored)
 		it->check_at = core->now;
-	it->is_detached |= attaches && it->is_touched;
+	it->is_detached |= attaches && it->needs_stop;
 }
 
 static void order_take(struct keeper_core *core, const struct keep_event *event)

@@ -72,7 +72,7 @@ struct keep_item {
 	bool is_detached;
 	bool is_half_detached; /* a detach has failed: it needs another detach, or an attach */
 
-	bool is_touched;      /* even if it is DOWN */
+	bool needs_stop;      /* even if it is DOWN */
 	bool skips_stop;      /* its processes are killed, but its stop action is not run */
 	bool must_kill_first; /* before the stop, because a change may still go on */
 	bool must_drain;      /* this stop has left processes */

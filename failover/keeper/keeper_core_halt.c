@@ -103,7 +103,7 @@ static void stop_succeeded(struct keeper_core *core, unsigned item)
 	core->run.has_leftovers |= it->is_given_up;
 	it->state = ITEM_DOWN;
 	it->level = LEVEL_STOP;
-	it->is_touched = it->is_promoted = it->is_detached = it->is_half_detached = false;
+	it->needs_stop = it->is_promoted = it->is_detached = it->is_half_detached = false;
 	it->is_faulty = it->must_drain = it->has_drained = false;
 	it->unsure_until = (mono_t){};
 	it->skips_stop = item == 0;
@@ -245,7 +245,7 @@ void keep_halt_begin(struct keeper_core *core)
 		else if (!keep_call_stops(it->call))
 			keep_cancel(core, i);
 		/* S11: the admin may have started it in maintenance, while its restart waited. */
-		it->is_touched |= it->is_excused && it->has_started && core->traits[i].is_external;
+		it->needs_stop |= it->is_excused && it->has_started && core->traits[i].is_external;
 	}
 }
 
@@ -285,7 +285,7 @@ static bool items_stop(struct keeper_core *core)
 	for (unsigned i = core->count + 1; i-- > 0;) {
 		struct keep_item *it = &core->items[i];
 
-		if (it->is_touched && !it->call && it->level != LEVEL_STUCK)
+		if (it->needs_stop && !it->call && it->level != LEVEL_STUCK)
 			keep_stop(core, i);
 		if (it->call) {
 			diskless_hurry(core, i, &it->until);
@@ -304,8 +304,8 @@ static void lock_give_up(struct keeper_core *core)
 	bool is_any_left = false, may_revoke = true;
 
 	for (unsigned i = 0; i <= core->count; i++) {
-		is_any_left |= core->items[i].is_touched;
-		may_revoke &= !core->items[i].is_touched || may_stay_behind(core, i);
+		is_any_left |= core->items[i].needs_stop;
+		may_revoke &= !core->items[i].needs_stop || may_stay_behind(core, i);
 	}
 	if (!is_any_left) {
 		keep_act(core, ACT_RELEASE, 0);
@@ -351,7 +351,7 @@ static void lock_await(struct keeper_core *core)
 	}
 	if (core->lock == LOCK_NONE || core->lock == LOCK_LOST) {
 		core->run.phase = COPY_HALTED;
-		core->run.is_left |= core->items[0].is_touched || keep_has_begun(core);
+		core->run.is_left |= core->items[0].needs_stop || keep_has_begun(core);
 		return;
 	}
 	keep_print(core->doing, "releases its lock%s%s", *core->lock_why ? ": " : "",

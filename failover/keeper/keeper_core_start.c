@@ -8,7 +8,7 @@
 bool keep_has_begun(const struct keeper_core *core)
 {
 	for (unsigned i = 1; i <= core->count; i++)
-		if (core->items[i].is_touched)
+		if (core->items[i].needs_stop)
 			return true;
 	return false;
 }
@@ -104,7 +104,7 @@ static bool follows_program_ahead(const struct keeper_core *core, unsigned item)
 void keep_start(struct keeper_core *core, unsigned item)
 {
 	core->items[item].state = ITEM_UNKNOWN;
-	core->items[item].is_touched = true;
+	core->items[item].needs_stop = true;
 	keep_call(core, item, CALL_START);
 }
 
@@ -186,7 +186,7 @@ static void first_start_try(struct keeper_core *core, unsigned item)
 	if (keep_is_proven(core, item)) {
 		keep_start(core, item);
 	} else if (core->traits[item].may_defer && !it->is_deferred && !it->cannot_defer) {
-		it->is_touched = true;
+		it->needs_stop = true;
 		keep_call(core, item, CALL_DEFER);
 	}
 }

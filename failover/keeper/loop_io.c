@@ -123,7 +123,7 @@ static void needs_update(const struct keep_event *event)
 		const bool is_idle = !it->call || it->is_cancelled ||
 				     (has_ended && event->item == i);
 
-		if (it->is_touched && is_idle && driver->needs_now)
+		if (it->needs_stop && is_idle && driver->needs_now)
 			core->needs[i] |= driver->needs_now(keeper, resource_of(i));
 	}
 	/* Taking the disks away does not remove an address of cmmodnet. */
@@ -554,7 +554,7 @@ static int memory_begin(struct err *err)
 		return err_set(err, RC_INTERNAL, "make room there", "%s: %s", keeper->folder,
 			       strerror(errno));
 	for (unsigned i = 1; i <= core->count; i++)
-		if (core->items[i].is_touched)
+		if (core->items[i].needs_stop)
 			return 0;
 	/* Without the group the first start fails, in the usual way. */
 	if (core->run.phase == COPY_STARTING && group_ensure(memory.group, err))

@@ -30,7 +30,7 @@ static const struct field item_fields[] = {
 	ITEM(is_cancelled), ITEM(is_late),	  ITEM(has_started),
 	ITEM(is_deferred),  ITEM(cannot_defer),	  ITEM(is_disabled),
 	ITEM(is_promoted),  ITEM(is_detached),	  ITEM(is_half_detached),
-	ITEM(is_touched),   ITEM(skips_stop),	  ITEM(must_kill_first),
+	ITEM(needs_stop),   ITEM(skips_stop),	  ITEM(must_kill_first),
 	ITEM(must_drain),   ITEM(has_drained),	  ITEM(has_stopped),
 	ITEM(was_retried),  ITEM(is_given_up),	  ITEM(is_faulty),
 	ITEM(is_excused),   ITEM(is_unconfirmed), ITEM(is_role_unsure),

@@ -286,7 +286,7 @@ static void a_package_is_not_cleared_while_an_added_address_stays(void **)
 static void a_rough_halt_kills_the_group_and_the_started_units(void **)
 {
 	begin("systemd_unit one\nsystemd_unit two");
-	core.items[1].is_touched = 1;
+	core.items[1].needs_stop = 1;
 	calls_kill_all(&keeper, &core);
 	assert_true(wait(NULL) > 0);
 	assert_int_equal(wait(NULL), -1);
