@@ -55,7 +55,7 @@ teardown() { locks_teardown; }
 	await a .config.in_force
 	sed '1a IO_DRAIN_TIME 100ms' "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
 	run -1 on a cmapplyconf -f --timeout 10 -C "$PWD/next.conf"
-	[[ $output == *'is in the log, and stands'*'in vain for b'*clusterd.lock* ]]
+	[[ $output == *'is in the log, and stands'*'waiting for b'*clusterd.lock* ]]
 	await a '.timing.drain_ms == 100 and .config.in_force and .quorate'
 	eventually applied "$(jq -Rs . "$NODES/cluster.conf")"
 	await a '.timing.drain_ms != 100 and .config.in_force and .quorate'

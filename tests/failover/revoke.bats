@@ -60,7 +60,7 @@ only_db_is_guarded() {
 	on a cmapplyconf -f -C "$PWD/new.conf"
 }
 
-mark_has_followed() { on a sh -c 'readlink /run/holdfast/packages/db/taken.[01]' | grep -qw "^$(on a stat -Lc %Hr:%Lr /dev/shared/other)"; }
+mark_has_followed() { on a sh -c 'cat /run/holdfast/packages/db/state.[12]' | grep -qx "$(on a stat -Lc %Hr:%Lr /dev/shared/other)"; }
 
 # mount_follows OPTION...: the admin mounts another disk under the package's name. It gets a user that no node sees.
 mount_follows() {
