@@ -47,6 +47,11 @@ int unit_related_add(const struct package *package, const char *name, json_t *na
 
 /* ---- unit_rules_io.c: RC_CONFIG means that the unit is refused ---- */
 
+/* The rules for each start. */
+int unit_start_check(const struct keeper *keeper, const struct resource *unit, struct err *err);
+
+/* For add and apply: those rules, and the ones for start scripts and related units. A package that
+ * has been applied must not lose its start to a guess about the text of a script. */
 int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err);
 
 /* Refuses a unit that is enabled, or has an enabled trigger. Without systemd it returns 0. */
@@ -58,7 +63,8 @@ int unit_io_uring_check(const struct keeper *keeper, const char *name, struct er
 
 /* ---- unit_command_io.c ---- */
 
-/* RC_CONFIG: a start command or start script moves processes out of the unit's control group. */
-int unit_commands_check(const struct package *package, const json_t *properties, struct err *err);
+/* RC_CONFIG: a start command, or a shell script that it names, moves processes out of the unit. */
+int unit_commands_check(const json_t *properties, struct err *err);
+int unit_scripts_check(const struct package *package, const json_t *properties, struct err *err);
 
 #endif

@@ -71,45 +71,56 @@ static bool has_file_system(const struct package *package)
 	return false;
 }
 
-/* The words of `line` are split in place. */
-static int main_command_check(const struct package *package, const char *unit, char *line,
-			      struct err *err)
+int unit_scripts_check(const struct package *package, const json_t *properties, struct err *err)
 {
-	const char *program = program_leaves_unit(line);
+	char line[COMMAND_BYTES];
+	const json_t *command;
+	size_t i;
 
+	/* Unmounting a file system ends its users, in whatever control group they are. */
+	if (has_file_system(package))
+		return 0;
+	json_array_foreach (json_object_get(properties, "ExecStart"), i, command) {
+		char *rest = line;
+
+		command_format(command, line);
+		for (const char *word; (word = strsep(&rest, " =\n\"';"));)
+			if (script_check(property_text(properties, "Id"), word, err))
+				return err->rc;
+	}
+	return 0;
+}
+
+static int command_check(const char *unit, const json_t *command, bool is_main, struct err *err)
+{
+	char line[COMMAND_BYTES];
+	const char *program;
+
+	command_format(command, line);
+	if (program_starts_container(line, 1))
+		return err_set(err, RC_CONFIG,
+			       "see \"Containers and guests\" in the guide's services.md",
+			       "the container of %.100s would outlast a kill, and could then run "
+			       "twice",
+			       unit);
+	program = is_main ? program_leaves_unit(line) : nullptr;
 	if (program)
 		return err_set(err, RC_CONFIG, "use User=, or run that command as a service",
 			       "%.100s runs %s, so its processes would leave it and outlast a kill",
 			       unit, program);
-	/* Unmounting a file system ends its users, in whatever control group they are. */
-	if (has_file_system(package))
-		return 0;
-	for (const char *word; (word = strsep(&line, " =\n\"';"));)
-		if (script_check(unit, word, err))
-			return err->rc;
 	return 0;
 }
 
-int unit_commands_check(const struct package *package, const json_t *properties, struct err *err)
+int unit_commands_check(const json_t *properties, struct err *err)
 {
 	static const char *const settings[] = { "ExecStartPre", "ExecStart", "ExecStartPost" };
-	const char *unit = property_text(properties, "Id");
-	char line[COMMAND_BYTES];
 	const json_t *command;
 	size_t i;
 
 	for (size_t s = 0; s < sizeof settings / sizeof *settings; s++) {
 		json_array_foreach (json_object_get(properties, settings[s]), i, command) {
-			command_format(command, line);
-			if (program_starts_container(line, 1))
-				return err_set(err, RC_CONFIG,
-					       "see \"Containers and guests\" in the guide's "
-					       "services.md",
-					       "the container of %.100s would outlast a kill, and "
-					       "could then run twice",
-					       unit);
-			if (strcmp(settings[s], "ExecStart") == 0 &&
-			    main_command_check(package, unit, line, err))
+			if (command_check(property_text(properties, "Id"), command,
+					  strcmp(settings[s], "ExecStart") == 0, err))
 				return err->rc;
 		}
 	}

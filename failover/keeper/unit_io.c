@@ -140,7 +140,8 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	{
 		if (permit_is_given(it->name))
 			continue;
-		if (unit_validate(keeper, it, &why) || unit_io_uring_check(keeper, it->name, &why))
+		if (unit_start_check(keeper, it, &why) ||
+		    unit_io_uring_check(keeper, it->name, &why))
 			return err_set(err, RC_UNSUPPORTED, why.next, "%.100s: %s", it->name,
 				       why.text);
 	}

@@ -89,12 +89,10 @@ static int mount_order_check(const struct keeper *keeper, const struct resource 
 }
 
 /* Could the keeper stop all that this unit runs? */
-static int stoppable_check(const struct package *package, const char *name, struct err *err)
+static int stoppable_check(const json_t *properties, struct err *err)
 {
-	json_auto_t *properties = systemd_query(name, err);
+	const char *name = property_text(properties, "Id");
 
-	if (!properties)
-		return err->rc;
 	if (fnmatch("*.?(auto)mount", name, FNM_EXTMATCH) == 0)
 		return err_set(err, RC_CONFIG, "mount it by fs_name, or --fs",
 			       "any user of the mount %.100s would fail its stop", name);
@@ -106,13 +104,12 @@ static int stoppable_check(const struct package *package, const char *name, stru
 			       "%.100s has PAMName=, so its processes would leave it and outlast "
 			       "its stop",
 			       name);
-	return unit_commands_check(package, properties, err);
+	return unit_commands_check(properties, err);
 }
 
-int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
+int unit_start_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	json_auto_t *properties = systemd_query(unit->name, err);
-	json_auto_t *names = json_pack("[s]", unit->name);
 	char id[UNIT_NAME_BYTES];
 
 	if (!properties)
@@ -125,13 +122,26 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s",
 			       property_text(properties, "Id"));
 	if (umbrella_check(keeper->package, properties, err) || boot_check(properties, err) ||
-	    mount_order_check(keeper, unit, err) ||
+	    stoppable_check(properties, err))
+		return err->rc;
+	return mount_order_check(keeper, unit, err);
+}
+
+int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	json_auto_t *names = json_pack("[s]", unit->name);
+
+	if (unit_start_check(keeper, unit, err) ||
 	    unit_related_add(keeper->package, unit->name, names, err))
 		return err->rc;
-	for (size_t i = 0; i < json_array_size(names); i++)
-		if (stoppable_check(keeper->package, json_string_value(json_array_get(names, i)),
-				    err))
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		json_auto_t *properties = systemd_query(name, err);
+
+		if (!properties || stoppable_check(properties, err) ||
+		    unit_scripts_check(keeper->package, properties, err))
 			return err->rc;
+	}
 	return 0;
 }
 

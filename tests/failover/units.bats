@@ -243,15 +243,19 @@ teardown_file() {
 
 @test "S11: a unit is refused whose start script calls su or starts a container" {
 	local line
-	unit vendor Type=forking 'ExecStart=/bin/sh /srv/start now'
+	unit vendor Type=forking 'ExecStart=/bin/sh /var/lib/start now'
 	inside systemctl daemon-reload
 	for line in '	su - app -c daemon' 'cd /srv && docker run -d app'; do
-		printf '%s\n' '#!/bin/bash -e' "$line" | inside install -D /dev/stdin /srv/start
+		printf '%s\n' '#!/bin/bash -e' "$line" | inside install -D /dev/stdin /var/lib/start
 		run -1 validate 'systemd_unit vendor'
-		[[ $output == *'/srv/start:2: vendor'*'could then run twice'* ]]
+		[[ $output == *'/var/lib/start:2: vendor'*'could then run twice'* ]]
 	done
+	# A package that has been applied still starts.
+	printf '%s\n' '#!/bin/sh' 'false && su - app' 'sleep 1019 &' | inside install /dev/stdin /var/lib/start
+	run -1 validate 'systemd_unit vendor'
+	runs 'systemd_unit vendor'
 	printf '%s\n' '#!/bin/sh' '# no su here' 'echo "su is not needed"' 'runuser -u app daemon' |
-		inside install /dev/stdin /srv/start
+		inside install /dev/stdin /var/lib/start
 	validate 'systemd_unit vendor'
 }
 
