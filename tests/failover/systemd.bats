@@ -142,18 +142,10 @@ reboots() {
 	on a holdfast package remove --yes old
 }
 
-@test "a restart of all daemons ends no service" {
-	on a systemctl daemon-reexec
-	on a systemctl restart watchdogd lockd packaged clusterd
-	whole a b
-	runs_on a db
-	traced a ''
-}
-
 @test "a restart ends no service though systemd takes longer than the lease" {
 	local slow=/run/systemd/system/watchdogd.service.d/slow.conf
 	printf '%s\n' '[Service]' 'ExecStartPre=/bin/sleep 12' | on a install -Dm644 /dev/stdin $slow
-	on a systemctl daemon-reload
+	on a systemctl daemon-reexec
 	on a systemctl restart watchdogd lockd packaged clusterd
 	on a rm $slow
 	on a systemctl daemon-reload
@@ -164,9 +156,11 @@ reboots() {
 }
 
 hands_over() {
+	local since
+	since=$(date +@%s)
 	reboots a
 	runs_on b db
-	run ! journalctl --directory "$NODES/b/journal" --grep 'lost: a'
+	run ! journalctl --directory "$NODES/b/journal" --since "$since" --grep 'lost: a'
 	traced b 'stop front a,stop back a,start back b,start front b'
 }
 
