@@ -293,3 +293,15 @@ teardown_file() {
 	await 'running*'
 	validate 'fs_name tmpfs' 'fs_type tmpfs' 'fs_directory /run/own-mount'
 }
+
+@test "S11: the unit of an agent's server is stopped before a mount hides its files" {
+	mkdir "$T/data"
+	unit mariadb 'ExecStart=/bin/sleep 1061' "ExecStop=/bin/touch $T/data/saved"
+	inside systemctl start mariadb
+	script mysql 'case $1 in start) touch on ;; stop) rm -f on ;; *) [ -e on ] || exit 7 ;; esac'
+	runs 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" 'agent_name x' "agent_type ocf:$T/mysql"
+	is_gone '/bin/sleep 1061'
+	inside test ! -e "$T/data/saved"
+	halt
+	[ -e "$T/data/saved" ]
+}
