@@ -491,17 +491,20 @@ static int deviceless_mounts_free(const struct keeper *keeper, const struct obse
 				  struct err *err)
 {
 	const struct mount_record *record = &seen->record;
+	bool is_recorded_there = false;
 
 	for (size_t i = seen->count; i--;) {
 		const struct mounted *mount = &seen->mounts[i];
 
+		is_recorded_there |= strcmp(mount->number, record->mount.number) == 0;
 		if (is_own(record, mount) &&
 		    !(record->device[0] && mounted_is_of(mount, record->device)) &&
 		    mounts_free(keeper, record, mount, err))
 			return err->rc;
 	}
 	/* S11: after an unmount by hand, other mount namespaces may still have copies. */
-	if (!seen->count && record->mount.origin && (!record->device[0] || record->mount.is_fuse))
+	if (!is_recorded_there && record->mount.origin &&
+	    (!record->device[0] || record->mount.is_fuse))
 		return mounts_free(keeper, record, &record->mount, err);
 	return 0;
 }

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "failover/keeper/dependants_io.h"
 #include "failover/keeper/lvm_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/volumes_active_io.h"
@@ -412,6 +413,9 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 
 	if (!is_taken(keeper, resource))
 		return 0;
+	/* A dependant may have mounted one of the volumes. */
+	if (dependants_end(keeper, err))
+		return err->rc;
 	for (size_t i = 0; may_have_any(active_volumes(keeper, resource)); i++) {
 		if (i == sizeof stop_tries / sizeof *stop_tries)
 			return err_set(err, RC_BUSY, "see lsblk for what uses it",

@@ -169,25 +169,25 @@ loop_on_b() {
 
 @test "S11: so does a loop device" { bars_during_the_wait 'loop' loop_on_b; }
 
-@test "a stop ends the admin's fsck, and neither lockd nor a reader" {
+@test "a stop ends the admin's fsck, and not lockd" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	device_node_make a
 	db_add
 	runs_on a
 	on a holdfast package maintain db
 	eventually on a sh -c 'fuser -km /run/db; umount /run/db'
-	on a sh -c 'exec sleep 901 </dev/shared/db' &>/dev/null 3>&- &
 	# Nobody reads its output. So it lasts, as on a large disk.
 	on a sh -c '{ head -c 65536 /dev/zero; e2fsck -fy /dev/shared/db; } | sleep 900' &>/dev/null 3>&- &
 	eventually on a sh -c 'ls -l /proc/$(pidof e2fsck)/fd | grep shared/db'
 	must a package-set '"name":"db","maintenance":false'
 	runs_on b
 	grep '(e2fsck) uses' db.log
-	on a pgrep -xf 'sleep 901'
 	run ! grep -E 'lockd has ended|did not stop in order' "$NODES/log"
 }
 
-@test "so does the release of a guarded disk that no resource names" {
+@test "the release of a guarded disk that no resource names ends the admin's fsck" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	device_node_make a
 	on a holdfast package add db -- sleep 900
 	on a sh -c '{ head -c 65536 /dev/zero; e2fsck -fy /dev/shared/db; } | sleep 901' &>/dev/null 3>&- &
 	eventually on a sh -c 'ls -l /proc/$(pidof e2fsck)/fd | grep shared/db'
@@ -197,6 +197,7 @@ loop_on_b() {
 
 @test "a mount by hand ends with the package: after umount -l, without lockd, and in a stop by hand" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	device_node_make a
 	on a holdfast package add db -- sleep 900
 	on a mount --mkdir /dev/shared/db /run/db
 	on a sh -c 'cd /run/db && setsid -f sleep 901' &>/dev/null 3>&-

@@ -53,6 +53,7 @@ load disks
 
 @test "a file system in use is refused, its users end with it, and its loss is noticed" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	device_node_make a
 	mkdir common
 	on a sh -c 'mkdir /run/mine && mount -o ro /dev/shared/db /run/mine'
 	db_add "fs_name $PWD/common" 'fs_directory /run/common' 'fs_type none' 'fs_mount_opt "-o bind"' 'fs_umount_opt "-vl --l --lazy"'

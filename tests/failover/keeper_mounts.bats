@@ -800,6 +800,18 @@ mounts_one() {
 	exec {first}<&- {second}<&-
 }
 
+@test "S11: after the admin has mounted a tmpfs again, the copies of the former mount end too" {
+	text 'fs_name mine' "fs_directory /run/$P" 'fs_type tmpfs' | ask start detached
+	await 'detached*ended*'
+	inside setsid -f unshare --mount sleep 1085 &>/dev/null
+	eventually pid_of 'sleep 1085'
+	inside sh -ec "umount /run/$P; mount -t tmpfs mine /run/$P"
+	ask adopt running
+	await 'running*'
+	halt
+	run ! inside grep " /run/$P " "/proc/$(pid_of 'sleep 1085')/mounts"
+}
+
 @test "a bind mount ends though its source was renamed" {
 	inside mkdir -p /run/renamed/before
 	start 'fs_name /run/renamed/before' 'fs_directory /run/renamed.bound' 'fs_mount_opt "-o bind"'

@@ -16,6 +16,7 @@
 
 #include <cmocka.h>
 
+#include "failover/keeper/dependants_io.h"
 #include "failover/keeper/storage.h"
 #include "host/device_free.h"
 #include "host/file.h"
@@ -39,7 +40,7 @@ static const char *mapped_uuid, *mapped_name = "holdfast--none-data";
 static int is_mounted, is_open, is_swap, lvm_status, has_old_hints;
 static int scans;    /* commands that would read every disk */
 static int removals; /* without LVM */
-static int has_new_mark, is_left_to_the_package;
+static int has_dependant, has_new_mark, is_left_to_the_package;
 
 void storage_nodes_each(const struct keeper *, void (*found)(const char *node, void *context),
 			void *context)
@@ -91,8 +92,14 @@ uint64_t device_writes(const char *)
 	return 0;
 }
 
+int dependants_end(const struct keeper *, struct err *)
+{
+	return has_dependant = 0;
+}
+
 int storage_free(const struct keeper *, struct free_target *, size_t, struct err *)
 {
+	assert_false(has_dependant);
 	return is_mounted = 0;
 }
 
@@ -267,7 +274,7 @@ static void a_stop_ends_who_uses_a_volume(void **)
 	is_marked = is_swap = 1;
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), RC_BUSY);
 	is_swap = 0;
-	is_mounted = is_open = 1;
+	is_mounted = is_open = has_dependant = 1;
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
 	assert_null(mapped_uuid);
 }

@@ -76,7 +76,7 @@ def btrfs(lab):
     lab.check("something else is mounted" in it.awaits("^running|^failing|^halted"), "a clone in its place fails it")
     it.halt()
 
-    it.run(f"umount /srv/db; mkfs.btrfs -qfK {OLD} {NEW}; btrfs device scan --forget {OLD} {NEW}")
+    it.run(f"mkfs.btrfs -qfK {OLD} {NEW}; btrfs device scan --forget {OLD} {NEW}")
     it.start_with_user(f"fs_name {NEW}", "fs_type btrfs")
     it.check_stops("it runs on two devices, of which the kernel knew none")
     it.run(f"dd if={NEW} of={COPY} bs=1M count=1 conv=fsync")
