@@ -16,12 +16,11 @@ setup_file() {
 	[[ $HOLDFAST_BUILD != */build-san ]] || skip "the units have no room for a sanitizer"
 	MAKEFLAGS=${HOLDFAST_MAKEFLAGS:-} flock "$HOLDFAST_BUILD" \
 		make -s -C "$BATS_TEST_DIRNAME/../.." DESTDIR="$PWD/root" PREFIX=/usr/local install
-	# A lock disk in this file system hangs in the kernel while the file system is frozen.
-	mkdir freezable
-	truncate -s 32M image
-	mkfs.ext4 -q -b 4096 image
-	mount -o loop image freezable 2>/dev/null || skip "no loop devices"
 	nodes up 2 --systemd "$PWD/root" --lock tgtd
+	for node in a b; do
+		on $node cp "$HOLDFAST_BUILD/tests/held_write.so" /run/fake
+		on $node sh -c 'echo LD_PRELOAD=/run/fake/held_write.so >/etc/default/lockd'
+	done
 	on a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$(nodes url lock)" \
 		--token-file "$PWD/token" &
 	eventually test -s token
@@ -31,7 +30,6 @@ setup_file() {
 
 teardown_file() {
 	[ ! -e "${NODES:-}/log" ] || nodes down
-	! mountpoint -q "$BATS_FILE_TMPDIR/freezable" || umount "$BATS_FILE_TMPDIR/freezable"
 }
 
 setup() {
@@ -42,7 +40,7 @@ setup() {
 }
 
 teardown() {
-	fsfreeze --unfreeze freezable 2>/dev/null || true
+	[ ! -e "${hung-}" ] || chmod 600 "$hung"
 	[ -z "${BATS_TEST_COMPLETED-}" ] || return 0
 	for node in a b; do journalctl --directory "$NODES/$node/journal" --lines 40; done
 }
@@ -74,6 +72,15 @@ lock_disk_becomes() {
 	truncate -s 4M "$1"
 	apply "s|^CLUSTER_LOCK_LUN.*|CLUSTER_LOCK_LUN $PWD/$1|"
 	eventually lockds_are ".state == \"active\" and .disks[0].url == \"$PWD/$1\""
+}
+
+# lock_disk_hangs FILE: it becomes the lock disk, and holds a write of each lockd until chmod 600.
+lock_disk_hangs() {
+	hung=$1
+	lock_disk_becomes "$hung"
+	both_hang() { chmod +t "$hung" && lockds_are '.disks[0].state == "hangs"'; }
+	eventually both_hang
+	for node in a b; do await $node .lock_disk_hangs; done
 }
 
 package_starts() {
@@ -134,14 +141,11 @@ package_goes() { on a holdfast package stop "$1" && on a holdfast package remove
 }
 
 @test "a lock disk that hangs is replaced: lockd stays active, and can be restarted afterwards" {
-	lock_disk_becomes freezable/disk
-	fsfreeze --freeze freezable
-	eventually lockds_are '.disks[0].state == "hangs"'
-	for node in a b; do await $node .lock_disk_hangs; done
+	lock_disk_hangs hung.disk
 	lock_disk_becomes fourth.disk
 	[ "$(on a pgrep -cx lockd)" -ge 2 ]
 	systemd_noticed_nothing
-	fsfreeze --unfreeze freezable
+	chmod 600 "$hung"
 	for node in a b; do on $node timeout 60 systemctl restart lockd; done
 	eventually lockds_are '.state == "active"'
 }
@@ -149,14 +153,11 @@ package_goes() { on a holdfast package stop "$1" && on a holdfast package remove
 @test "a restart that systemd waits for is not forgotten over a new configuration" {
 	local old
 	old=$(on a systemctl show --value -p MainPID lockd)
-	lock_disk_becomes freezable/other
-	fsfreeze --freeze freezable
-	eventually lockds_are '.disks[0].state == "hangs"'
-	for node in a b; do await $node .lock_disk_hangs; done
+	lock_disk_hangs held.disk
 	on a systemctl restart --no-block lockd
 	eventually journalctl --directory "$NODES/a/journal" --grep 'the restart waits for a disk'
 	lock_disk_becomes fifth.disk
-	fsfreeze --unfreeze freezable
+	chmod 600 "$hung"
 	eventually on a systemctl is-active lockd
 	[ "$(on a systemctl show --value -p MainPID lockd)" != "$old" ]
 }
