@@ -2,7 +2,7 @@
  *
  * btrfs.h - which devices has a mounted btrfs? They can change while it is mounted, and the mount table names only one.
  *
- * Callers: mounted.c, mounts.c, and the keeper. The source is /sys/fs/btrfs: btrfs(5). Numbers are those of device.h.
+ * Callers: mounted.c, unmount.c, and the keeper. The source is /sys/fs/btrfs: btrfs(5). Numbers are those of device.h.
  * Only the last two calls can wait for a disk. The others wait while the machine lacks descriptors.
  */
 #ifndef HOLDFAST_BTRFS_H
