@@ -464,9 +464,18 @@ static int unit_stop(const struct keeper *keeper, const struct resource *unit, s
 		       ?: units_clear(keeper, unit + 1, 0, err) ?: agents_units_clear(keeper, unit, err) ?: leftovers_tell(keeper, unit, err);
 }
 
+/* A start does not read the unit's scripts: to refuse it then would only keep the service down. */
+static int unit_validate_new(const struct keeper *keeper, const struct resource *unit,
+			     struct err *err)
+{
+	if (unit_validate(keeper, unit, err))
+		return err->rc;
+	return unit_scripts_check(keeper, unit->name, err);
+}
+
 const struct resource_driver unit_driver = {
 	.needs = program_needs,
-	.validate = unit_validate,
+	.validate = unit_validate_new,
 	.start = unit_start,
 	.check = unit_check,
 	.glance = unit_is_seen_active,

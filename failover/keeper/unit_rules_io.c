@@ -252,8 +252,6 @@ static int part_check(const struct keeper *keeper, const char *part, const json_
 	char shown[SHOWN_BYTES];
 	struct names names;
 
-	if (unit_scripts_check(keeper, part, err))
-		return err->rc;
 	if (mount_refuse(part, err) || commands_refuse(part, err) || unit_show(part, shown, err))
 		return err->rc;
 	if (is_boot_target(shown))
@@ -319,8 +317,6 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 	id = unit_names_first(&names, shown, "\nId=");
 	if (id && unit_named(keeper, id) != unit)
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
-	if (unit_scripts_check(keeper, unit->name, err))
-		return err->rc;
 	if (commands_refuse(unit->name, err) || undo_is_needed(unit->name, err) < 0)
 		return err->rc;
 	seen = json_pack("{s:b}", id ?: unit->name, 1);

@@ -193,6 +193,12 @@ teardown_file() {
 		run -1 validate 'systemd_unit vendor'
 		[[ $output == *'/srv/start:2: vendor'*'could then run twice'* ]]
 	done
+	# A package that is applied already starts all the same.
+	unit applied 'ExecStart=/bin/sh /srv/start'
+	printf '%s\n' '#!/bin/sh' 'exec sleep 1001' 'su app' | inside install /dev/stdin /srv/start
+	inside systemctl daemon-reload
+	start 'systemd_unit applied'
+	halt
 	printf '%s\n' '#!/bin/sh' '# no su here' 'echo "su is not needed"' 'runuser -u app daemon' |
 		inside install /dev/stdin /srv/start
 	validate 'systemd_unit vendor'
