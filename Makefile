@@ -398,17 +398,24 @@ $(WATCHDOG_FAKE) $(addprefix $(B)/tests/,faulty_sync.so adapter_sg.so held_write
 	$(Q)$(CC) $(LANGUAGE) -O1 -g $(WARNINGS) -I. -D_GNU_SOURCE -fPIC -shared -o $@ $<
 
 UNIT_TESTS := $(patsubst %.c,$(B)/tests/%,$(notdir $(UNIT_SOURCES)))
-# Those that wait longest come first. So they run beside those that compute, and none is left alone at the end.
-LONG_SUITES := $(patsubst %,tests/%.bats,failover/by_hand cluster/commands cluster/locks failover/systemd \
-	failover/disks failover/revoke failover/disk_names failover/late_writes cluster/daemon watchdog/locks \
-	failover/detach cluster/returns)
-SUITES := $(LONG_SUITES) $(filter-out $(LONG_SUITES), \
+# `make check`: the test of each safety rule, each driver, the failure matrix, a move and a takeover.
+# In both lists those that wait longest come first, so that none is left alone at the end.
+SUITES := $(patsubst %,tests/%.bats,cluster/daemon watchdog/locks lockd/guard failover/units \
+	watchdog/watchdogd lockd/groups failover/matrix failover/drivers failover/defaults watchdog/lockd \
+	lockd/lockd lockd/claim lockd/free failover/keeper failover/examples stored/stored stored/upgrade \
+	cli/status cli/package)
+# `make check-full`: all other suites.
+LONG_SUITES := $(patsubst %,tests/%.bats,cluster/commands cluster/locks failover/systemd cluster/returns \
+	failover/disks failover/revoke failover/disk_names failover/late_writes failover/by_hand \
+	failover/detach failover/dependants lockd/devices fence-agents/pdu cluster/deaths cli/guide)
+FULL_SUITES := $(LONG_SUITES) $(filter-out $(SUITES) $(LONG_SUITES), \
 	$(wildcard $(patsubst %,tests/%/*.bats,cluster failover watchdog lockd fence-agents cli stored model)))
 # With sanitizers: daemons, and who reads what others send. The rest runs the same code, or none in C.
 SAN_SUITES := $(patsubst %,tests/%.bats,lockd/lockd lockd/named lockd/claim watchdog/watchdogd \
 	fence-agents/ipmi fence-agents/pdu_faults fence-agents/sdk)
 ifneq ($(VARIANT),plain)
 SUITES := $(SAN_SUITES)
+FULL_SUITES :=
 # The plain build plays all seeds of the simulators.
 export RUNS ?= 25%
 endif
@@ -417,7 +424,7 @@ LAYERING := $(if $(filter plain,$(VARIANT)),tests/lint/layering tests/lint/layer
 
 # The targets below install what they need before anything is compiled, hence a second make.
 JOBS = $(if $(findstring -j,$(MAKEFLAGS)),,-j$(shell nproc))
-PREPARED := all test-programs install deb deb-check demo shell cluster-shell one quick check mutants sim lint format manuals fuzz drill lock-drill bench lab compile_commands.json
+PREPARED := all test-programs install deb deb-check demo shell cluster-shell one quick check check-full mutants sim lint format manuals fuzz drill lock-drill bench lab compile_commands.json
 
 # Two of them would build the same files at once.
 ifneq ($(filter $(PREPARED),$(MAKECMDGOALS)),)
@@ -434,7 +441,7 @@ $(PREPARED):
 DEPS := build demo test lint
 all install: DEPS := build
 demo shell cluster-shell: DEPS := build demo
-test-programs one quick check mutants sim drill lock-drill compile_commands.json: DEPS := build demo test
+test-programs one quick check check-full mutants sim drill lock-drill compile_commands.json: DEPS := build demo test
 deb: DEPS := build deb
 deb-check: DEPS := build deb deb-check
 format: DEPS := lint
@@ -470,10 +477,13 @@ run-one:
 	+@$(if $(findstring n,$(firstword -$(MAKEFLAGS))),: )MAKE='$(MAKE)' tests/one $(B) '$(T)' '$(ONLY)'
 
 run-quick: run-test-programs
-	@CC='$(CC)' TEST_CHANGED=1 tests/run $(B) $(UNIT_TESTS) $(SUITES)
+	@CC='$(CC)' TEST_CHANGED=1 tests/run $(B) $(UNIT_TESTS) $(SUITES) $(FULL_SUITES)
 
 run-check: run-test-programs
 	@CC='$(CC)' tests/run $(B) $(SUITES) $(UNIT_TESTS) $(LAYERING)
+
+run-check-full: run-test-programs
+	@CC='$(CC)' tests/run $(B) $(FULL_SUITES)
 
 # RUNS seeds from FROM on, or one SEED with its trace; NODES fixes the size of the cluster.
 run-sim: $(B)/tests/test_cluster_sim
@@ -658,7 +668,8 @@ help:
 	@echo '  make manuals                the options of each command, from its rows into docs/man'
 	@echo '  make picture                the parts and what they use, for docs/internals/design.md'
 	@echo 'Before it goes in (.ci/run does all of it):'
-	@echo '  make check                  unit tests, command line and agent suites, layering'
+	@echo '  make check                  unit tests, layering, and the suites of the safety rules and drivers'
+	@echo '  make check-full             all other suites'
 	@echo '  make check SAN=1            unit tests and some suites under ASan and UBSan, in build-san'
 	@echo '  make sim [RUNS=N] [SEED=N]  simulated clusters through ten faulty minutes each (docs/internals/simulator.md)'
 	@echo '  make mutants [M=NAME]       harmful changes to the code, each of which a named test must catch'
