@@ -57,7 +57,7 @@ struct known_agent {
 	const char *parameters[AGENT_ROLES]; /* the name of the parameter for each role */
 	/* The script of Heartbeat 1 with this name passes its arguments on as these parameters. */
 	const char *arguments[AGENT_ARGUMENTS_MAX];
-	/* Of a server: the unit that Debian installs, and the AGENT_INSTANCE that this unit runs. */
+	/* Of a server: Debian's unit, and the AGENT_INSTANCE that this unit runs. */
 	const char *unit, *unit_instance;
 	bool unit_is_default; /* without that parameter the agent runs the same instance */
 	const char *pid_file; /* the default, if all instances have the same */

@@ -67,7 +67,7 @@ struct agent {
 	enum { CLASS_OCF, CLASS_LSB, CLASS_HEARTBEAT } class;
 	const struct resource *resource;
 	bool is_init_script;
-	/* Limits for each monitor and for each other action. 0: only the limit of the whole call. */
+	/* Limits for each monitor and for each other action. 0: only the call's deadline. */
 	uint32_t monitor_limit_ms, action_limit_ms;
 	char path[PATH_MAX];
 	char output[1024]; /* of the last status action */

@@ -3,7 +3,7 @@
  * agent_io.c - the driver of resource agents; see agent.h and resource.h.
  *
  * S1: a start, promotion or demotion counts only if the agent's monitor confirms it. A stop counts
- * only if the monitor answers and does not contradict it. The caller then empties the control group.
+ * only if the monitor answers and does not contradict it. The caller kills what is left.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -105,7 +105,7 @@ static int good_stop_confirm(struct agent *agent, struct err *err)
 	/* The pid file of a dead daemon is an error to some monitors, and their stop leaves it. */
 	if (agent_state_is_down(state) || state == STATE_FAILED || state == STATE_UNFIT)
 		return 0;
-	/* S1: that confirms nothing. But a monitor that waits for a server must not cost the node. */
+	/* S1: that confirms nothing. But a slow monitor must not cost the node. */
 	err_set(err, RC_STATE, "fix that, raise agent_monitor_timeout, or set agent_trust_stop",
 		"its stop has succeeded, but its monitor %s",
 		state == STATE_SILENT ? "does not answer in time" : "ends with no status of OCF");
