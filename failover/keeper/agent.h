@@ -100,8 +100,8 @@ resource_call agent_validate;
 
 /* ---- agent_io.c ---- */
 
-/* Before a package mounts anything: stop the units that run the servers of its agents outside the
- * cluster. A mount would hide the files of such a server. NOT_UNDONE: a unit has not stopped. */
+/* Before a package mounts anything: stop its units, and those of its agents' servers, if they run
+ * outside the cluster. A mount would hide their files. NOT_UNDONE: a unit has not stopped. */
 int agents_units_stop(const struct keeper *keeper, struct err *err);
 
 /* Wait while the monitor says that the resource runs. */

@@ -197,8 +197,7 @@ int agents_units_stop(const struct keeper *keeper, struct err *err)
 	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
 		const struct resource *it = &keeper->package->resources[i];
 
-		if (it->kind == RESOURCE_AGENT &&
-		    unmanaged_unit_stop(it, resource_use(it).unit, err))
+		if (unmanaged_unit_stop(it, resource_use(it).unit, err))
 			return err->rc;
 	}
 	return 0;
