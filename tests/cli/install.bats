@@ -290,3 +290,18 @@ installer() {
 	sandbox() { grep -E '^(Protect|Private|Restrict|NoNew|Capability|Lock|SystemCall)' "$BATS_TEST_DIRNAME/../../$1.service.in"; }
 	diff <(sandbox cluster/daemon/clusterd) <(sandbox cli/fence/holdfast-fence-test | grep -vx CapabilityBoundingSet=CAP_SYS_RAWIO)
 }
+
+@test "the Debian package refuses to upgrade a node on which the first release runs packages" {
+	local bin=$BATS_TEST_TMPDIR/bin
+	preinst() { PATH=$bin:$PATH DPKG_ROOT='' sh "$BATS_TEST_DIRNAME/../../debian/holdfast.preinst" upgrade; }
+	fake() { printf '%s\n' '#!/bin/sh' "$2" | install -D /dev/stdin "$bin/$1"; }
+	fake pidof true
+	fake dpkg-query 'echo /lib/systemd/system/packaged.service'
+	run -1 preinst
+	[[ $output == *'run cmhaltnode -f'* ]]
+	fake pidof false
+	preinst
+	fake pidof true
+	fake dpkg-query 'echo /lib/systemd/system/run-holdfast.mount'
+	preinst
+}
