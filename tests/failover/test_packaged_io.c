@@ -985,10 +985,10 @@ static void a_mark_that_cannot_be_read_may_name_any_node(void **)
 /* Members have no names here, so that the compiler asks for each new one. */
 static void no_member_of_an_order_or_a_report_is_lost(void **)
 {
-	static const struct keeper_order order = { 1, 1, 1, { 1 }, 1, 1, 1, 1, 1,  1,
+	static const struct keeper_order order = { 1, 1, 1, { 1 }, 1, 1, 1, 1, 1,
 						   1, 1, 1, 1,	   1, 1, 1, 1, "a" };
-	static const struct keeper_report report = { 1, 1, 1, 1, 1, 1, 1, 1, 1,	  1,   1,   1,
-						     1, 1, 1, 1, 1, 0, 0, 1, "a", "b", "c", "d" };
+	static const struct keeper_report report = { 1, 1, 1, 1, 1, 1, 1, 1,   1,   1,	 1,  1,
+						     1, 1, 0, 0, 1, 1, 1, "a", "b", "c", "d" };
 	static struct keeper_order order_read;
 	static struct keeper_report report_read;
 	struct err err;
