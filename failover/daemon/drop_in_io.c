@@ -15,8 +15,9 @@ enum { RELOAD_MS = 30000, RETRY_MS = 60000 };
 
 static struct {
 	int is_outdated, is_reloading;
-	int is_complete; /* the last look was at the log of a quorate view */
-	mono_t again_at; /* after a failure; else 0 */
+	int is_complete;  /* the last look was at the log of a quorate view */
+	bool was_deleted; /* the cluster, at the last look */
+	mono_t again_at;  /* after a failure; else 0 */
 } drop_ins;
 
 static void retry(const char *why)
@@ -94,10 +95,12 @@ void drop_ins_settle(void)
 	struct err err;
 
 	if (drop_ins.is_reloading ||
-	    !(drop_ins.is_outdated || is_retried || is_complete > drop_ins.is_complete))
+	    !(drop_ins.is_outdated || is_retried || is_complete > drop_ins.is_complete ||
+	      is_deleted != drop_ins.was_deleted))
 		return;
 	drop_ins.is_outdated = 0;
 	drop_ins.is_complete = is_complete;
+	drop_ins.was_deleted = is_deleted;
 	drop_ins.again_at.ns = 0;
 	packages = is_deleted ? json_object() : units_list();
 	if (permits_demand(packages, is_complete, &err))
