@@ -177,7 +177,7 @@ with open(sys.argv[2], "r+b") as memory:
 	nodes power off c
 	nodes power on a b
 	members a b
-	await a '.arbiters[0].why // "" | test("another history")'
+	await a '.arbiters[0].why // "" | test("diverged cluster history")'
 	eventually lockd_is a '.state == "active"'
 	run ! on a holdfast lock run --wait 2 other -- touch "$PWD/ran"
 	[ ! -e ran ]
