@@ -20,6 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/format.h"
 #include "host/btrfs.h"
 #include "host/clock.h"
 #include "host/daemon.h"
@@ -334,13 +335,11 @@ static const char *volume_find(const struct unmount_state *state, const struct s
 
 void unmount_holder_note(struct unmount_state *state, const char *kind, const char *name)
 {
-	const size_t used = strlen(state->holders);
 	char text[sizeof state->holders];
 
 	snprintf(text, sizeof text, "%s%.120s", kind, name);
-	if (!strstr(state->holders, text) && used + strlen(text) + 2 < sizeof state->holders)
-		snprintf(state->holders + used, sizeof state->holders - used, "%s%s",
-			 used ? ", " : "", text);
+	if (!strstr(state->holders, text))
+		text_join(state->holders, sizeof state->holders, ", ", "%s", text);
 }
 
 /* `how` is for the log, and follows the name of what the process uses. */

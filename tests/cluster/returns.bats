@@ -58,7 +58,7 @@ old_node_waits() {
 	missed=$(status_of b .epoch)
 	nodes power off b
 	nodes power on a
-	await a '.arbiters[0] | .state == "down" and (.why | test("on its disks|another history"))'
+	await a '.arbiters[0] | .state == "down" and (.why | test("on its disks|diverged cluster history"))'
 	on a holdfast cluster override b <<<b
 	await a ".epoch > $missed and .arbiters[0].state == \"up\""
 	on a holdfast lock run --wait 60 db -- true
