@@ -41,8 +41,8 @@ struct disk_session {
 	struct session_disk *ordered[DISKS_MAX]; /* by their index in the cluster */
 	struct hb_io *io;			 /* NULL: no heartbeat */
 	struct words words;			 /* of that heartbeat */
-	int takes_copies; /* after session_open(): superblocks may be those of other devices */
-	int needs_no_key; /* after session_open(): only superblocks are read */
+	int takes_copies;    /* after session_open(): superblocks may be those of other devices */
+	int needs_no_key;    /* after session_open(): only superblocks are read */
 	bool takes_format_1; /* after session_open(): disks may be of format 1 */
 	mono_t reinstated_at;
 };

@@ -21,8 +21,8 @@ struct by_hand_plan {
 /* The nodes for which only a fence device or the operator can vouch. */
 struct by_hand_risks {
 	nodes_t silent;
-	nodes_t left;	/* the package, or a possible rival, did not stop cleanly there */
-	nodes_t unseen; /* it ran there without the cluster, and the node is back without it */
+	nodes_t left;	 /* the package, or a possible rival, did not stop cleanly there */
+	nodes_t unseen;	 /* it ran there without the cluster, and the node is back without it */
 	nodes_t unclean; /* the node answers, but has not halted cleanly since it booted */
 };
 

@@ -30,6 +30,6 @@ int source_identity_check(const struct keeper *keeper, const char *name, const c
 
 /* RC_CONFIG: the end of a mount with these options (or NULL) could not be proven, or they do not fit the source. */
 int source_options_check(const struct keeper *keeper, const char *source, const char *options,
-		     struct err *err);
+			 struct err *err);
 
 #endif

@@ -71,8 +71,8 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	await c '.lease.stop == "no quorum"'
 	nodes restart c clusterd || true
 	# Its addresses expire sooner.
-	logged a 'proven of c.*all that it had'
-	grep -E 'c: reset by|proven of c.*all that it had' "$NODES/log" | head -1 | grep 'reset by'
+	logged a 'proof for c: .*everything'
+	grep -E 'c: reset by|proof for c: .*everything' "$NODES/log" | head -1 | grep 'reset by'
 }
 
 @test "a full disk costs the vote and nothing else; a truncated file is replaced" {

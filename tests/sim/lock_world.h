@@ -92,7 +92,7 @@ struct lw_node {
 	uint32_t first;	     /* incarnation of this boot; 0: none yet */
 	int disk_ok, has_watchdog;
 	bool runs_packages; /* under clusterd, its commands are packages */
-	int64_t pill_ms; /* when a reset pill reaches it; INT64_MAX: none */
+	int64_t pill_ms;    /* when a reset pill reaches it; INT64_MAX: none */
 	struct sim_machine hardware;
 	/* What it publishes. */
 	int published, left;
