@@ -13,6 +13,7 @@
 #include "failover/client/permit_io.h"
 #include "failover/keeper/agent.h"
 #include "failover/keeper/storage.h"
+#include "failover/keeper/systemd_io.h"
 #include "failover/keeper/unit.h"
 #include "host/device.h"
 #include "host/loop_device.h"
@@ -111,8 +112,7 @@ static int server_probe(const struct keeper *keeper, const struct resource *agen
 static int unit_probe(const struct resource *resource, struct err *err)
 {
 	if (resource->kind == RESOURCE_UNIT)
-		return access("/run/systemd/units", F_OK) ? 0
-							  : unit_name_probe(resource->name, err);
+		return !systemd_is_present() ? 0 : unit_name_probe(resource->name, err);
 	return unit_stray_probe(resource_use(resource).unit, err);
 }
 

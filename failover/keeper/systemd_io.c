@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <systemd/sd-bus.h>
-#include <systemd/sd-daemon.h>
+#include <unistd.h>
 
 #include "failover/client/permit_io.h"
 #include "host/clock.h"
@@ -114,7 +114,8 @@ static int call(const char *path, const char *interface, const char *method, jso
 
 bool systemd_is_present(void)
 {
-	return sd_booted() > 0;
+	/* Only a running systemd makes this directory, and it keeps it over a re-execution. */
+	return access("/run/systemd/units", F_OK) == 0;
 }
 
 bool systemd_is_shutting_down(void)

@@ -52,20 +52,6 @@ start_waits() {
 	logged b 'confirms that nothing is left of package db on a'
 }
 
-@test "give-back leaves a copy by hand alone that the leftovers of a rival would stop" {
-	db_is_brittle
-	on a holdfast package add rival --set auto_run=no --set priority=10 --set dependency_name=d \
-		--set 'dependency_condition=db = down' --set dependency_location=all_nodes -- sleep 902
-	eventually test -e "$NODES/b/state/packages/rival.conf"
-	run ! on a holdfast package stop db
-	run on a cmhaltcl -f
-	on b holdfast package break-glass -y rival <<<'a is clear'
-	on a cmruncl
-	is_refused() { [[ $(on b holdfast package give-back rival 2>&1) == *'would be stopped, so it still runs by hand'* ]]; }
-	eventually is_refused
-	on b pgrep -xf 'sleep 902'
-}
-
 @test "S5: the word on an earlier boot does not cover a start by hand that begins during its drain" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900
