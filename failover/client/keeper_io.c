@@ -187,6 +187,11 @@ int keeper_start(const char *name, const char *text, const struct keeper_order *
 		return err_set(err, RC_STATE, NULL, "package %s is not on this machine", name);
 	if (mkdir(keeper_path(path, name, ""), 0700) && folder_make(path, 0700))
 		return folder_failed(name, err);
+	/* A keeper that cannot write its report would seem to start for ever. */
+	if (text && keeper_lacks_room(path)) {
+		errno = ENOSPC;
+		return folder_failed(name, err);
+	}
 	alive = alive_lock(name);
 	if (alive < 0 && errno == EAGAIN)
 		return err_set(err, RC_BUSY, NULL, "package %s has a keeper on this machine", name);

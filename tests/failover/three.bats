@@ -22,36 +22,18 @@ db_on_a() {
 now() { cut -d . -f 1 /proc/uptime; }
 is_past() { [ "$(now)" -gt "$1" ]; }
 
-@test "a lease that ends for lockd alone is no failure of the package" {
-	db_on_a
-	op a package-set 'name: "db", enabled: false, nodes: ["b", "c"]'
-	nodes signal STOP a lockd
-	eventually is_past $(($(status_of a '.timing.lease_ms / 1000 | ceil') + $(now) + 1))
-	nodes signal CONT a lockd
-	eventually started 'db a,db a'
-	runs_on a db
-	package_is a db '.nodes[0].failures == 0'
-}
-
-# lockd_stalls SECONDS: beyond the lease, while the keeper is replaced. The package must just start again.
-lockd_stalls() {
+@test "a package runs on while lockd stalls beyond the lease, also if its keeper is replaced" {
+	db_on_a 'service_fail_fast_enabled yes'
 	op a package-set 'name: "db", enabled: false, nodes: ["b", "c"]'
 	nodes signal STOP a lockd
 	on a sh -c 'kill -KILL $(pidof holdfast-keeper)'
-	eventually is_past $(($(status_of a '.timing.lease_ms / 1000 | ceil') + $(now) + $1))
+	eventually is_past $(($(status_of a '.timing.lease_ms / 1000 | ceil') + $(now) + 1))
 	nodes signal CONT a lockd
-	eventually started 'db a,db a'
+	eventually on a holdfast lock run other -- true
 	runs_on a db
+	started 'db a'
 	package_is a db '.nodes[0].failures == 0'
 	run ! has_said 'has failed|resets itself|did not stop'
-}
-
-@test "nor if lockd has killed the service, and the halt script runs to its end" {
-	printf '#!/bin/sh\n[ "$1" != stop ] || { sleep 1; touch %s/stopped; }\n' "$PWD" >script
-	chmod +x script
-	db_on_a 'service_fail_fast_enabled yes' "external_script $PWD/script"
-	lockd_stalls 9
-	[ -e stopped ]
 }
 
 @test "a takeover passes a node by that does not reach the data disk" {
