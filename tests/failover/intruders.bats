@@ -38,131 +38,25 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	done
 }
 
-@test "a descriptor in flight does not keep a file system mounted" {
+@test "a holder that /proc does not show blocks the stop, which names the mount and ends when it lets go" {
 	folders
 	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
 	await 'running*'
-	# As after an exec of su, only the real uid is the user's.
-	inside setpriv --ruid nobody /usr/bin/python3 -Sc 'if True:
-		import os, socket, sys, time
+	# A descriptor that waits in a socket is in no process's table.
+	as_user /usr/bin/python3 -Sc 'if True:
+		import os, socket, sys
 		pair = socket.socketpair()
 		fd = os.open(sys.argv[1], os.O_PATH)
 		socket.send_fds(pair[0], [b"x"], [fd])
 		os.close(fd)
+		os.set_inheritable(pair[1].fileno(), True)
 		if os.fork() == 0:
-			time.sleep(900)' "$R" >/dev/null 2>&1 3>&-
+			os.execlp("sleep", "sleep", "1003")' "$R" >/dev/null 2>&1 3>&-
 	ask tell halted
-	await '@(halted|blocked)*'
+	await "blocked*$R: is still in use*"
+	inside kill "$(pid_of 'sleep 1003')"
+	await 'halted*'
 	run ! inside mountpoint "$R"
-	[[ $(ask read) == 'halted none none'* ]]
-	logged 'python3) uses .*: killed'
-}
-
-@test "nor does a mapping in a process whose first thread has ended, or the open of a FIFO; a bystander stays" {
-	folders
-	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
-	await 'running*'
-	as_user /usr/bin/python3 -Sc 'if True:
-		import ctypes as c, os, sys, threading, time
-		libc = c.CDLL(None)
-		fd = os.open(sys.argv[1] + "/file", os.O_RDWR | os.O_CREAT)
-		if os.fork() == 0:
-			os.close(fd)
-			os.mkfifo(sys.argv[1] + "/fifo")
-			os.open(sys.argv[1] + "/fifo", os.O_WRONLY)
-		elif os.fork() == 0:
-			os.close(fd)
-			libc.mmap(None, 4096, 1, 1, libc.syscall(425, 1, c.create_string_buffer(120)), c.c_long(0))
-			open(sys.argv[2] + "/bystander", "w").write(str(os.getpid()))
-			time.sleep(900)
-		elif os.fork() == 0:
-			libc.mmap(None, 4096, 1, 1, fd, c.c_long(0))
-			os.close(fd)
-			threading.Thread(target=time.sleep, args=[900]).start()
-			libc.pthread_exit(None)' "$R" "$U" >/dev/null 2>&1 3>&-
-	eventually inside test -p "$R/fifo" -a -s "$U/bystander"
-	ask tell halted
-	await '@(halted|blocked)*'
-	run ! inside mountpoint "$R"
-	inside kill "$(inside cat "$U/bystander")"
-}
-
-@test "nor does a thread that sleeps on a descriptor which another has closed; nobody is killed for that" {
-	folders
-	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
-	await 'running*'
-	cat >"$T/sleepers.py" <<-'EOF'
-		import os, select, socket, sys, threading, time
-		name, told = f"{sys.argv[1]}/{os.getuid()}", f"{sys.argv[2]}/{os.getuid()}"
-		def sleeps(call, *arguments):
-		    thread = threading.Thread(target=call, args=arguments)
-		    thread.start()
-		    while not any(word in open(f"/proc/self/task/{thread.native_id}/wchan").read()
-		                  for word in ("wait_for_more_packets", "pipe_read", "poll", "select")):
-		        time.sleep(0.01)
-		os.mkfifo(told + ".fifo")
-		sleeps(lambda fd: open(told + ".got", "wb", 0).write(os.read(fd, 99)), os.open(told + ".fifo", os.O_RDWR))
-		server = socket.socket(socket.AF_UNIX)
-		server.bind(name + ".socket")
-		server.listen()
-		sleeps(server.accept)
-		os.mkfifo(name + ".fifo")
-		read, selected = (os.open(name + ".fifo", os.O_RDWR) for _ in "ab")
-		sleeps(os.read, read, 1)
-		sleeps(select.select, [selected], [], [])
-		server.close()
-		os.close(selected)
-		os.dup2(os.pipe()[0], read)  # that number is in use again
-		open(told + ".ready", "w")
-		time.sleep(900)
-	EOF
-	inside setsid -f /usr/bin/python3 -S - "$R" "$U" <"$T/sleepers.py" >/dev/null 2>&1 3>&-
-	as_user setsid -f /usr/bin/python3 -S - "$R" "$U" <"$T/sleepers.py" >/dev/null 2>&1 3>&-
-	eventually inside ls "$U"/{0,65534}.ready
-	ask tell halted
-	await '@(halted|blocked)*'
-	run ! inside grep " $R " /proc/self/mountinfo
-	for uid in 0 65534; do
-		inside timeout 60 tee "$U/$uid.fifo" <<<message
-		eventually inside grep message "$U/$uid.got"
-	done
-}
-
-# loops FOLDER: each starts the next user of the folder as soon as the last has ended, until $U/end is there
-loops() {
-	as_user bash -c 'for n in 1 2 3; do
-		while [ ! -e "$1/end" ]; do (exec sleep 900 >>"$0/used$n"); done &
-	done
-	while [ ! -e "$1/end" ]; do (cd "$0" && : >used4 && exec sleep 900); done &' "$1" "$U" >/dev/null 2>&1
-	eventually inside ls "$1"/used{1,2,3,4}
-}
-
-@test "loops that start the next user at once do not keep a file system mounted" {
-	folders
-	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
-	await 'running*'
-	loops "$R"
-	ask tell halted
-	await '@(halted|blocked)*'
-	inside touch "$U/end"
-	run ! inside grep " $R " /proc/self/mountinfo
-	[[ $(ask read) == 'halted none none'* ]]
-}
-
-@test "the barrier on a bind mount keeps nobody out of its source" {
-	folders
-	inside mkdir "$R.source"
-	inside mount -t tmpfs --make-shared none "$R.source"
-	start "fs_name $R.source" 'fs_mount_opt "-o bind"' "fs_directory $R"
-	await 'running*'
-	loops "$R"
-	inside bash -c 'while [ ! -e "$1/end" ]; do [ -e "$0/used1" ] || : >"$1/missed"; sleep 0.01; done &' \
-		"$R.source" "$U" >/dev/null 2>&1
-	ask tell halted
-	await '@(halted|blocked)*'
-	inside touch "$U/end"
-	run ! inside grep " $R " /proc/self/mountinfo
-	inside test ! -e "$U/missed"
 }
 
 @test "a bind mount ends in a private mount namespace too, with its writer" {
@@ -176,43 +70,6 @@ loops() {
 	ask tell halted
 	await 'halted * ended*'
 	is_gone 'sleep 1002'
-}
-
-waiters_are() { [ "$(inside ps -u nobody -o wchan:32= | grep -cE 'wait_for_partner|fifo_open')" = "$1" ]; }
-
-@test "who waits for a FIFO that was removed is ended; who waits for one elsewhere gets his message" {
-	folders
-	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
-	await 'running*'
-	as_user mkfifo "$R"/{removed,made} "$U/fifo"
-	as_user bash -c 'cat "$0/removed" & cat "$1/fifo" >"$1/got" &
-		/usr/bin/python3 -Sc "import ctypes; ctypes.CDLL(None).creat(b\"$0/made\", 0)" &' "$R" "$U" >/dev/null 2>&1
-	eventually waiters_are 3
-	as_user rm "$R/removed"
-	# It meets the barrier first.
-	as_user bash -c 'while [ ! -e "$1/end" ]; do [ -e "$0/other" ]; done &' "$R" "$U" >/dev/null 2>&1
-	ask tell halted
-	await '@(halted|blocked)*'
-	inside touch "$U/end"
-	run ! inside grep " $R " /proc/self/mountinfo
-	as_user timeout 60 tee "$U/fifo" <<<message
-	eventually inside grep message "$U/got"
-}
-
-@test "who waits for a FIFO behind a link is ended: in another namespace, and if the link is gone" {
-	folders
-	start "fs_name $U" 'fs_mount_opt "-o bind"' "fs_directory $R"
-	await 'running*'
-	as_user mkfifo "$R/fifo"
-	inside ln -s "$R" "$R.link"
-	inside ln -s "$R" "$R.gone"
-	inside setsid -f unshare --mount cat "$R.link/fifo" >/dev/null 2>&1
-	as_user setsid -f cat "$R.gone/fifo" >/dev/null 2>&1
-	eventually pid_of "cat $R.link/fifo"
-	eventually waiters_are 1
-	inside rm "$R.gone"
-	halt
-	is_gone "cat $R.link/fifo"
 }
 
 @test "a user's link does not lead a mount onto root's folder; root's link does" {
