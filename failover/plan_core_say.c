@@ -27,8 +27,8 @@ static const char *const clauses[WHYS] = {
 	[WHY_NOT_ENABLED] = "auto_run is off, so only the admin starts or moves it",
 	[WHY_DISABLED] = "its switching to $N is disabled",
 	[WHY_THRESHOLD] = "it has failed on $N$T; to try it there now: holdfast package start $S",
-	[WHY_RESET] = "it has reset $N, and may do so again; fix the cause: holdfast package log "
-		      "-n $N $S",
+	[WHY_RESET] = ("it has reset $N, and may do so again; fix the cause: holdfast package log "
+		       "-n $N $S"),
 	[WHY_REFUSED] = "it could not acquire its lock on $N; see holdfast package log -n $N $S",
 	[WHY_NO_DISK] =
 		"lockd on $N does not reach the lock disk or a guarded disk, or has just started",
