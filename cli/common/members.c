@@ -48,8 +48,9 @@ const char *member_list(const json_t *object, const char *key, char *text, size_
 	size_t i;
 
 	text[0] = '\0';
-	json_array_foreach (json_object_get(object, key), i, item)
+	json_array_foreach (json_object_get(object, key), i, item) {
 		text_append(text, size, "%s%s", i ? ", " : "", item_text(item));
+	}
 	return text;
 }
 

@@ -24,8 +24,9 @@ static void members_text(const json_t *answer, char *text, size_t size)
 	size_t i;
 
 	text[0] = '\0';
-	json_array_foreach (json_object_get(answer, "members"), i, item)
+	json_array_foreach (json_object_get(answer, "members"), i, item) {
 		text_join(text, size, ",", "%lld", json_integer_value(item));
+	}
 }
 
 static void decision_text(const json_t *answer, char *text, size_t size)
