@@ -65,9 +65,13 @@ while [ -S $socket ]; do
 	fi
 	for daemon in $daemons; do
 		if ! runs "$daemon"; then
-			revive "$daemon" && ! systemctl --quiet is-failed "$daemon" || has_failed=1
-			# One that ends without a failure has nothing to do in this cluster.
-			[ $has_failed = 1 ] || runs "$daemon" || continue
+			revive "$daemon" || has_failed=1
+			if ! runs "$daemon"; then
+				# Ask this last: the daemon may crash between two queries.
+				! systemctl --quiet is-failed "$daemon" || has_failed=1
+				# One that ends without a failure has nothing to do in this cluster.
+				[ $has_failed = 1 ] || continue
+			fi
 		fi
 		needed="$needed $daemon"
 	done
