@@ -8,6 +8,7 @@
 
 #include "failover/plan_core_parts.h"
 
+/* NOLINTBEGIN(bugprone-suspicious-missing-comma): long texts span two lines */
 /* $S is the package itself, $N the reason's node. Its `other` is a package ($P), a capacity ($C) or a dependency ($D).
  * $G lists its generic resources, $W its subnets. $R says that $P runs or is to run, $X why it does not. */
 static const char *const clauses[WHYS] = {
@@ -27,8 +28,8 @@ static const char *const clauses[WHYS] = {
 	[WHY_NOT_ENABLED] = "auto_run is off, so only the admin starts or moves it",
 	[WHY_DISABLED] = "its switching to $N is disabled",
 	[WHY_THRESHOLD] = "it has failed on $N$T; to try it there now: holdfast package start $S",
-	[WHY_RESET] = ("it has reset $N, and may do so again; fix the cause: holdfast package log "
-		       "-n $N $S"),
+	[WHY_RESET] = "it has reset $N, and may do so again; fix the cause: holdfast package log "
+		      "-n $N $S",
 	[WHY_REFUSED] = "it could not acquire its lock on $N; see holdfast package log -n $N $S",
 	[WHY_NO_DISK] =
 		"lockd on $N does not reach the lock disk or a guarded disk, or has just started",
@@ -85,6 +86,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_AWAITS_ROLE] = "the role of $P must first be checked on $N",
 	[WHY_AWAITS_ROOM] = "other packages must first free some $C on $N",
 };
+/* NOLINTEND(bugprone-suspicious-missing-comma) */
 
 enum { WORD_BYTES = 65 };
 
