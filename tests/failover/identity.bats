@@ -51,7 +51,7 @@ thin_disks() {
 	nodes is a '.nodes[1].proof.data == "watchdog"'
 }
 
-@test "other disks need --trust-disks for break-glass, and a broken lock for the cluster" {
+@test "other disks need --trust-disks for break-glass, and at most a broken lock for the cluster" {
 	two_disks
 	truncate -s 1M plain
 	named db db "1a GUARDED_DISK db $PWD/plain"
@@ -66,11 +66,14 @@ thin_disks() {
 	eventually is_other
 	on a holdfast package break-glass -y --trust-disks db
 	on a cmruncl
-	run ! on a holdfast package give-back db
-	[[ $output == *'holdfast lock break db'* ]]
-	story_is 'a starts,a starts'
-	eventually on a holdfast lock break db
-	eventually on a holdfast package start db -n a
+	# The lock may still believe the key that was set by hand. If not, the admin must break it.
+	run on a holdfast package give-back db
+	if ((status != 0)); then
+		[[ $output == *'holdfast lock break db'* ]]
+		story_is 'a starts,a starts'
+		eventually on a holdfast lock break db
+		eventually on a holdfast package start db -n a
+	fi
 	runs_on a
 	story_is 'a starts,a starts,a starts'
 }
