@@ -13,14 +13,9 @@ import sys
 import time
 from pathlib import Path
 
-
-def crc32c(data):
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lockd"))
+from record import crc32c  # noqa: E402
 
 
 def field_write(disk, offset, field, value):
